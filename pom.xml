@@ -677,7 +677,7 @@
                   <!-- The records in the signatures of FabricClient. -->
                   <include>io.wgfabric.core.wire.Api*</include>
                   <include>io.wgfabric.core.wire.*Info*</include>
-                  <include>io.wgfabric.core.wire.DeviceMessages*</include>
+                  <include>io.wgfabric.core.wire.DeviceApiMessages*</include>
                   <include>io.wgfabric.core.wire.ProblemType</include>
                   <include>io.wgfabric.core.wire.StatusResponse*</include>
                   <include>io.wgfabric.javalin.http.FabricPlugin*</include>
@@ -689,7 +689,7 @@
                   <include>io.wgfabric.core.codec.Jackson3Module*</include>
                 </includes>
                 <excludes>
-                  <exclude>io.wgfabric.manager.client.FabricClient#using(io.wgfabric.agent.client.ControlClient)</exclude>
+                  <exclude>io.wgfabric.manager.client.FabricClient#using(io.wgfabric.agent.client.ControlPlaneClient)</exclude>
                 </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <ignoreMissingClasses>true</ignoreMissingClasses>

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.wire.BuildVersion;
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -63,7 +63,7 @@ class EmbeddingGuideTest {
     /** Runs a program in a new JVM and returns its standard output. */
     private static String run(String classPath, String mainClass) {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-        var command = ExternalCommands.args(java, JvmCommands.FAST_STARTUP, "-cp", classPath, mainClass);
+        var command = ExternalCommands.args(java, JavaCommandLineBuilder.FAST_STARTUP, "-cp", classPath, mainClass);
         ExternalCommands.Result result = ExternalCommands.run(PROGRAM_TIMEOUT, Map.of(), command);
         assertTrue(result.ok(), result.err());
         return result.out();

@@ -1,12 +1,12 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.metrics.MetricsFileWriter;
 import io.wgfabric.agent.system.AgentClock;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
-import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
@@ -60,7 +60,7 @@ public final class Agent implements AutoCloseable {
         this.clock = clock;
         identity = store.identity();
         NodeId node = identity.node();
-        ControlClient client = NodeClientFactory.of(store, managers.isEmpty() ? identity.managers() : managers);
+        ControlPlaneClient client = NodeClientFactory.of(store, managers.isEmpty() ? identity.managers() : managers);
         rotator = new KeyRotator(store, client, executor);
         networks = new LocalNetworkMonitor(identity.interfaceName());
         var routing = new RouteConfigFactory(store);
@@ -155,7 +155,7 @@ public final class Agent implements AutoCloseable {
         metrics = MetricsFileWriter.start(file, () -> collector.collect().text());
     }
 
-    private @Nullable ActualNetwork interfaces() {
+    private @Nullable ObservedWireGuardState interfaces() {
         InterfaceSnapshot last = loop.snapshot();
         return last == null ? null : last.actual();
     }

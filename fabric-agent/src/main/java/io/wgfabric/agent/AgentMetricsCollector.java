@@ -3,7 +3,7 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.metrics.NodeMetrics;
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.metrics.TrafficCounter;
-import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.core.wire.BuildVersion;
 import java.io.IOException;
@@ -17,7 +17,7 @@ final class AgentMetricsCollector {
     private final NetmapReceiver receiver;
     private final StatusReporter reporter;
     private final Supplier<WireGuardKeys> keys;
-    private final Supplier<@Nullable ActualNetwork> interfaces;
+    private final Supplier<@Nullable ObservedWireGuardState> interfaces;
     private final TrafficCounter traffic = new TrafficCounter();
     private PublicKey mainKey;
     private long rotations;
@@ -28,7 +28,7 @@ final class AgentMetricsCollector {
             NetmapReceiver receiver,
             StatusReporter reporter,
             Supplier<WireGuardKeys> keys,
-            Supplier<@Nullable ActualNetwork> interfaces) {
+            Supplier<@Nullable ObservedWireGuardState> interfaces) {
         this.store = store;
         this.backend = backend;
         this.receiver = receiver;
@@ -41,7 +41,7 @@ final class AgentMetricsCollector {
     NodeMetrics collect() throws IOException {
         ReconcileStatus status = reporter.status();
         boolean quarantined = receiver.isQuarantined();
-        ActualNetwork actual = interfaces.get();
+        ObservedWireGuardState actual = interfaces.get();
         return new NodeMetrics(
                 BuildVersion.text(),
                 backend,

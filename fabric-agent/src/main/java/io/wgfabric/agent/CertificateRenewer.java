@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.Certificates;
@@ -34,7 +34,7 @@ public final class CertificateRenewer {
 
     private final IdentityStore store;
     private final IdentityStore.Identity identity;
-    private final ControlClient client;
+    private final ControlPlaneClient client;
     private final InstantSource clock;
 
     /** Measures retry delays, so that a jump of the wall clock cannot postpone a retry for days. */
@@ -53,7 +53,7 @@ public final class CertificateRenewer {
     private boolean rejectedAsExpired;
 
     /** @param client must present the currently stored certificate */
-    public CertificateRenewer(NodeStore node, ControlClient client, InstantSource clock) throws IOException {
+    public CertificateRenewer(NodeStore node, ControlPlaneClient client, InstantSource clock) throws IOException {
         store = node.identityStore();
         this.client = client;
         this.clock = clock;
@@ -108,7 +108,7 @@ public final class CertificateRenewer {
             try {
                 stored = renew(stored);
                 trustBundle = store.trustBundle();
-            } catch (ControlException | CryptoException e) {
+            } catch (ControlPlaneException | CryptoException e) {
                 String message = "Failed to renew the certificate, which expires at {0}; retrying: {1}";
                 LOGGER.log(Level.WARNING, message, stored.getNotAfter().toInstant(), e.getMessage());
             }
@@ -170,12 +170,12 @@ public final class CertificateRenewer {
             var unused = new ClusterTrustManager(() -> trustBundle, identity.cluster(), expected::equals, clock)
                     .verify(renewed);
         } catch (CertificateException e) {
-            throw new ControlException(403, "untrusted", "manager returned an invalid certificate", e);
+            throw new ControlPlaneException(403, "untrusted", "manager returned an invalid certificate", e);
         }
         if (!renewed.getPublicKey().equals(stored.getPublicKey())) {
             String message = "cannot use the renewed node certificate: manager returned"
                     + " a certificate for a different key than this node's";
-            throw new ControlException(403, "untrusted", message);
+            throw new ControlPlaneException(403, "untrusted", message);
         }
     }
 }

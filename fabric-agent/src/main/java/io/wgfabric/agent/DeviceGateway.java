@@ -5,16 +5,16 @@ import static java.util.stream.Collectors.toMap;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.DesiredPeer;
-import io.wgfabric.agent.wireguard.InterfaceKey;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.DesiredWireGuardState;
+import io.wgfabric.agent.wireguard.InterfaceKeyAndPort;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.agent.wireguard.Reconciler;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
@@ -27,8 +27,8 @@ import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.storage.NodeDirectory;
 import io.wgfabric.core.storage.NodeFile;
-import io.wgfabric.core.wire.DeviceMessages.DeviceKey;
-import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
+import io.wgfabric.core.wire.DeviceApiMessages.DeviceKey;
+import io.wgfabric.core.wire.DeviceApiMessages.GatewayKeys;
 import io.wgfabric.core.wire.DeviceTunnelReport;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatResponse.DeviceEndpoint;
@@ -71,7 +71,7 @@ final class DeviceGateway {
     private volatile Runnable keysListener = () -> {};
     private volatile boolean missingKeys;
     private volatile Map<NodeId, Endpoint> dialTargets = Map.of();
-    private volatile Map<NodeId, ActualPeer> connectedDevices = Map.of();
+    private volatile Map<NodeId, ObservedPeer> connectedDevices = Map.of();
     private Set<NodeId> dialed = Set.of();
     private @Nullable GatewayKeys keys;
     private @Nullable WireGuardBackend tunnel;
@@ -123,7 +123,7 @@ final class DeviceGateway {
         }
         Map<NodeId, Endpoint> targets = dialTargets;
         runLoggingErrors(() -> {
-            Map<PublicKey, ActualPeer> toRemove =
+            Map<PublicKey, ObservedPeer> toRemove =
                     new HashMap<>(tunnel(currentKeys).read().main().peers());
             for (Member device : netmap.devices()) {
                 // WireGuard does not initiate a handshake while it has a session, even if the device has moved to
@@ -134,13 +134,14 @@ final class DeviceGateway {
             }
             tunnel(currentKeys)
                     .apply(toRemove.keySet().stream()
-                            .<NetworkChange>map(key -> new NetworkChange.RemovePeer(ActualNetwork.MAIN, key))
+                            .<WireGuardChange>map(
+                                    key -> new WireGuardChange.RemovePeer(ObservedWireGuardState.MAIN, key))
                             .toList());
             dialed = targets.keySet();
         });
     }
 
-    private boolean hasUnreportedHandshake(ActualPeer entry) {
+    private boolean hasUnreportedHandshake(ObservedPeer entry) {
         Instant handshake = entry.lastHandshake();
         return handshake != null && handshake.plus(REPORT_LAG).isAfter(clock.instant());
     }
@@ -163,14 +164,15 @@ final class DeviceGateway {
                 missingKeys = true;
                 return;
             }
-            DesiredNetwork desired = networks.restrictToSupported(desired(netmap, self, gateways, currentKeys, mtu));
+            DesiredWireGuardState desired =
+                    networks.restrictToSupported(desired(netmap, self, gateways, currentKeys, mtu));
             missingKeys = desired.peers().size() < netmap.devices().size() || currentKeys.port() != gateways.port();
             WireGuardBackend backend = tunnel(currentKeys);
-            ActualNetwork actual = backend.read();
+            ObservedWireGuardState actual = backend.read();
             backend.apply(Reconciler.reconcile(desired, actual, clock.instant()).changes());
-            Map<NodeId, ActualPeer> connected = new HashMap<>();
+            Map<NodeId, ObservedPeer> connected = new HashMap<>();
             for (Member device : netmap.devices()) {
-                ActualPeer entry = actual.main().peers().get(device.keys().main());
+                ObservedPeer entry = actual.main().peers().get(device.keys().main());
                 if (entry != null && entry.lastHandshake() != null && entry.endpoint() != null) {
                     connected.put(device.id(), entry);
                 }
@@ -181,7 +183,7 @@ final class DeviceGateway {
     }
 
     /** Returns the desired state of the device interface. Devices whose PSK is not known yet are omitted. */
-    private DesiredNetwork desired(
+    private DesiredWireGuardState desired(
             Netmap netmap, Member self, GatewaySettings gateways, GatewayKeys currentKeys, int mtu) {
         Map<NodeId, PresharedKey> psks = new HashMap<>();
         for (DeviceKey item : currentKeys.devices()) {
@@ -202,7 +204,7 @@ final class DeviceGateway {
                         Set.copyOf(device.prefixes()),
                         device.keys().main(),
                         null,
-                        ActualNetwork.MAIN,
+                        ObservedWireGuardState.MAIN,
                         dialEndpoint != null,
                         dialEndpoint,
                         null,
@@ -216,8 +218,8 @@ final class DeviceGateway {
         self.addresses().stream()
                 .filter(own -> gateways.addresses().stream().noneMatch(item -> item.isV4() == own.isV4()))
                 .forEach(addresses::add);
-        return new DesiredNetwork(
-                addresses, routed, mtu, new InterfaceKey(privateKey(currentKeys), gateways.port()), null, peers);
+        return new DesiredWireGuardState(
+                addresses, routed, mtu, new InterfaceKeyAndPort(privateKey(currentKeys), gateways.port()), null, peers);
     }
 
     private static PrivateKey privateKey(GatewayKeys keys) {
@@ -283,21 +285,21 @@ final class DeviceGateway {
 
     /** Lists devices for the next heartbeat, new handshakes first. Called on the reporter thread. */
     List<DeviceTunnelReport> report() {
-        Map<NodeId, ActualPeer> connected = connectedDevices;
+        Map<NodeId, ObservedPeer> connected = connectedDevices;
         lastReports.entrySet().removeIf(device -> {
-            ActualPeer entry = connected.get(device.getKey());
+            ObservedPeer entry = connected.get(device.getKey());
             return entry == null
                     || !Objects.equals(entry.lastHandshake(), device.getValue().handshake());
         });
-        List<Map.Entry<NodeId, ActualPeer>> due = connected.entrySet().stream()
+        List<Map.Entry<NodeId, ObservedPeer>> due = connected.entrySet().stream()
                 .sorted(Comparator.comparingLong(device -> lastReports
                         .getOrDefault(device.getKey(), new LastReport(null, 0))
                         .sequence()))
                 .limit(Heartbeat.ForwardingReport.MAX_DEVICES)
                 .toList();
         List<DeviceTunnelReport> reports = new ArrayList<>();
-        for (Map.Entry<NodeId, ActualPeer> device : due) {
-            ActualPeer entry = device.getValue();
+        for (Map.Entry<NodeId, ObservedPeer> device : due) {
+            ObservedPeer entry = device.getValue();
             lastReports.put(device.getKey(), new LastReport(entry.lastHandshake(), ++sequence));
             reports.add(new DeviceTunnelReport(
                     device.getKey(),

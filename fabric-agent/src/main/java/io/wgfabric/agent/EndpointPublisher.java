@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.nat.StunClient;
 import io.wgfabric.agent.nat.StunCodec;
 import io.wgfabric.agent.system.AgentClock;
@@ -44,7 +44,7 @@ final class EndpointPublisher {
     private static final Duration STARTUP_PERIOD = Duration.ofSeconds(10);
 
     private final IdentityStore.Identity identity;
-    private final ControlClient client;
+    private final ControlPlaneClient client;
     private final LocalNetworkMonitor networks;
     private final RouteConfigFactory routing;
     private final AgentClock clock;
@@ -61,7 +61,7 @@ final class EndpointPublisher {
 
     EndpointPublisher(
             IdentityStore.Identity identity,
-            ControlClient client,
+            ControlPlaneClient client,
             LocalNetworkMonitor networks,
             RouteConfigFactory routing,
             AgentClock clock) {
@@ -125,7 +125,7 @@ final class EndpointPublisher {
         try {
             var request = new ApiRequests.UpdateEndpointsRequest(endpoints, null);
             client.call("PUT", "/v1/nodes/" + identity.node() + "/reach", request, Void.class);
-        } catch (ControlException e) {
+        } catch (ControlPlaneException e) {
             // This can happen, for example, while some managers cannot parse the request yet.
             boolean warn = e.is(ProblemType.NODE_IN_TWO_PLACES)
                     && (cloneWarningBackoff == null || cloneWarningBackoff.isDue(clock.nanoTime()));

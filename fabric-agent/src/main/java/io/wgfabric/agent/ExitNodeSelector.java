@@ -3,7 +3,7 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
-import io.wgfabric.agent.wireguard.DesiredNetwork;
+import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
@@ -44,7 +44,7 @@ public final class ExitNodeSelector {
         if (exit.id().equals(self)) {
             throw new IOException("a node cannot be its own exit node");
         }
-        if (!DesiredNetworkFactory.isExitNode(exit)) {
+        if (!DesiredStateFactory.isExitNode(exit)) {
             throw new IOException(
                     "node " + exit.name() + " is not an exit node; run 'fabric peer advertise-routes 0.0.0.0/0,::/0'"
                             + " on it, then approve the routes with 'fabric node routes'");
@@ -92,8 +92,8 @@ public final class ExitNodeSelector {
         networks.refresh(netmap.pools());
         routing.resolve(netmap.managerApis());
         routing.loadExitNode(self);
-        DesiredNetwork desired = networks.restrictToSupported(
-                DesiredNetworkFactory.of(netmap, self, store.keyStore().keys(), networks.attached()));
+        DesiredWireGuardState desired = networks.restrictToSupported(
+                DesiredStateFactory.of(netmap, self, store.keyStore().keys(), networks.attached()));
         WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys())
                 .applyRouting(routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
     }

@@ -83,7 +83,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
 
     @Override
     public void reconcile(Netmap netmap, Netmap.Member self, boolean hostInterfaces) throws IOException {
-        ForwardingConfigurator.Config config = restrictToAdvertised(DesiredNetworkFactory.forwarding(netmap, self));
+        ForwardingConfigurator.Config config = restrictToAdvertised(DesiredStateFactory.forwarding(netmap, self));
         forwarding.set(config);
         dns.reconcile(netmap, self, settings.isDnsEnabled());
         if (hostInterfaces) {
@@ -117,7 +117,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
     private PacketFilter.@Nullable Config filterScope(Netmap netmap, Netmap.Member self) {
         if (filterNetmap != netmap) {
             filterNetmap = netmap;
-            filterScope = DesiredNetworkFactory.filterScope(netmap, self);
+            filterScope = DesiredStateFactory.filterScope(netmap, self);
             if (!Objects.equals(netmap.rules(), rules)) {
                 rules = netmap.rules();
                 String policy = rules == null ? "no access policy" : "an access policy with " + rules.size() + " rules";

@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** A snapshot of the node's WireGuard interfaces, together with the netmap in use at the time. */
-record InterfaceSnapshot(Netmap netmap, ActualNetwork actual, Instant takenAt) {
+record InterfaceSnapshot(Netmap netmap, ObservedWireGuardState actual, Instant takenAt) {
     /** How long an observed peer endpoint is trusted before the interface is read again. */
     private static final Duration MAX_AGE = Duration.ofSeconds(2);
 
@@ -25,7 +25,7 @@ record InterfaceSnapshot(Netmap netmap, ActualNetwork actual, Instant takenAt) {
         return netmap.member(node)
                 .map(member -> actual.main().peers().get(member.keys().main()))
                 .filter(entry -> entry.isLive(now))
-                .map(ActualPeer::endpoint);
+                .map(ObservedPeer::endpoint);
     }
 
     /** Returns whether a peer's endpoint may have changed since the snapshot was taken. */
@@ -41,7 +41,7 @@ record InterfaceSnapshot(Netmap netmap, ActualNetwork actual, Instant takenAt) {
     Map<NodeId, Address> managerAddresses() {
         Map<NodeId, Address> addresses = new TreeMap<>();
         for (Netmap.Member member : netmap.members()) {
-            ActualPeer peer = member.api() == null
+            ObservedPeer peer = member.api() == null
                     ? null
                     : actual.main().peers().get(member.keys().key(InterfaceSlot.MAIN));
             if (peer != null && peer.endpoint() != null) {

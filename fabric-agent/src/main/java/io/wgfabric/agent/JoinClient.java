@@ -1,8 +1,8 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.system.LogBackoff;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.UdpPortAvailabilityChecker;
@@ -17,7 +17,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.core.NodeAdmission;
+import io.wgfabric.core.NodeJoinService;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.JoinToken;
@@ -93,7 +93,7 @@ public final class JoinClient {
     /**
      * Joins the cluster and stores the node's identity. Does not bring up the interface.
      *
-     * @throws ControlException if the cluster rejects the join or is unreachable
+     * @throws ControlPlaneException if the cluster rejects the join or is unreachable
      * @throws IOException if the data directory cannot be written or already belongs to a joined node
      * @throws NetworkConfigException if WireGuard is unavailable on this host
      */
@@ -132,13 +132,13 @@ public final class JoinClient {
         RequestId recordedId = null;
         try {
             RequestId request = store.beginJoin(sha256(options.token()));
-            recordedId = NodeAdmission.deriveRequestId(
+            recordedId = NodeJoinService.deriveRequestId(
                     request, store.pendingTlsKeys().getPublic());
             JoinResponse response = requestJoin(store, options, token, request, onWait);
             NodeId id = response.node().id();
             LOGGER.log(Level.INFO, "Joined the cluster as {0} ({1}), request ID {2}", options.name(), id, recordedId);
             return response;
-        } catch (ControlException e) {
+        } catch (ControlPlaneException e) {
             // Without a response the node may have been admitted. Keep the files so that rerunning the command resumes
             // the join.
             if (e.hadNoEffect()) {
@@ -170,7 +170,7 @@ public final class JoinClient {
         if (!overlaps.isEmpty()) {
             String advice = "; remove that subnet from this host, or choose another"
                     + " --pool for the cluster (the token was not used)";
-            throw new ControlException(409, "pool-overlap", overlaps.get(0).text() + advice);
+            throw new ControlPlaneException(409, "pool-overlap", overlaps.get(0).text() + advice);
         }
     }
 
@@ -179,17 +179,17 @@ public final class JoinClient {
         try {
             token = JoinToken.parseUnverified(options.token());
         } catch (CryptoException e) {
-            throw new ControlException(400, Reason.TOKEN_MALFORMED.slug(), String.valueOf(e.getMessage()), e);
+            throw new ControlPlaneException(400, Reason.TOKEN_MALFORMED.slug(), String.valueOf(e.getMessage()), e);
         }
         if (token.managers().isEmpty()) {
             String message =
                     "token contains no manager address; it can be used only by the application that created it";
-            throw new ControlException(400, Reason.TOKEN_MALFORMED.slug(), message);
+            throw new ControlPlaneException(400, Reason.TOKEN_MALFORMED.slug(), message);
         }
         if (token.role() != options.role()) {
             String command = token.role() == Role.MGMT ? "fabric server join" : "fabric peer join";
             String message = "token is for role " + token.role().text() + "; use it with '" + command + "'";
-            throw new ControlException(403, Reason.TOKEN_WRONG_ROLE.slug(), message);
+            throw new ControlPlaneException(403, Reason.TOKEN_WRONG_ROLE.slug(), message);
         }
         return token;
     }
@@ -202,7 +202,7 @@ public final class JoinClient {
         List<String> managers = Stream.concat(options.managers().stream(), token.managers().stream())
                 .distinct()
                 .toList();
-        ControlClient client = new ControlClient(TlsContexts.context(trust), managers, null);
+        ControlPlaneClient client = new ControlPlaneClient(TlsContexts.context(trust), managers, null);
         KeyPair tls = store.pendingTlsKeys();
         List<Address> addresses = UnderlayAddresses.discover(options.advertise(), managers);
         var endpoints = new NodeEndpoints(addresses, options.mainPort(), options.sparePort());
@@ -233,13 +233,13 @@ public final class JoinClient {
 
     /** Sends the join request, and retries with the same request ID if the caller wants to wait for a manager. */
     private static JoinResponse sendWithRetry(
-            ControlClient client, JoinRequest request, @Nullable Consumer<String> onWait) {
+            ControlPlaneClient client, JoinRequest request, @Nullable Consumer<String> onWait) {
         LogBackoff backoff = null;
         while (true) {
             try {
                 String requestId = request.request().text();
                 return client.callWithLongRetry("POST", "/v1/join", request, JoinResponse.class, requestId);
-            } catch (ControlException e) {
+            } catch (ControlPlaneException e) {
                 if (onWait == null || !e.isTransient()) {
                     throw e;
                 }
@@ -248,7 +248,7 @@ public final class JoinClient {
                             + "; if the managers have moved, rerun this command with --manager HOST");
                 }
                 backoff = backoff == null ? new LogBackoff(System.nanoTime()) : backoff;
-                ControlClient.sleepBeforeRetry();
+                ControlPlaneClient.sleepBeforeRetry();
             }
         }
     }
@@ -258,13 +258,14 @@ public final class JoinClient {
             NodeStore store, JoinToken token, PinnedTrustManager trust, JoinResponse response, InstantSource clock) {
         X509Certificate pinned = trust.pinnedCa();
         if (pinned == null || !response.cluster().equals(token.cluster())) {
-            throw new ControlException(403, "untrusted", "join response is from a different cluster than the token");
+            throw new ControlPlaneException(
+                    403, "untrusted", "join response is from a different cluster than the token");
         }
         SignedNetmap netmap = response.signedNetmap();
         if (netmap == null && !response.node().isPending()) {
             String message =
                     "join response contains no netmap (the node's network configuration), so this node cannot start";
-            throw new ControlException(403, "untrusted", message);
+            throw new ControlPlaneException(403, "untrusted", message);
         }
         try {
             TrustBundle trustBundle = TrustBundle.of(pinned).update(response.authorities(), clock.instant());
@@ -279,7 +280,7 @@ public final class JoinClient {
             }
             return trustBundle;
         } catch (CryptoException e) {
-            throw new ControlException(403, "untrusted", String.valueOf(e.getMessage()), e);
+            throw new ControlPlaneException(403, "untrusted", String.valueOf(e.getMessage()), e);
         }
     }
 

@@ -1,8 +1,8 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
@@ -27,12 +27,12 @@ final class KeyRotator {
     private static final Logger LOGGER = System.getLogger(KeyRotator.class.getName());
 
     private final NodeStore store;
-    private final ControlClient client;
+    private final ControlPlaneClient client;
     private final ScheduledExecutorService executor;
     private final AtomicBoolean publishing = new AtomicBoolean();
     private volatile WireGuardKeys keys;
 
-    KeyRotator(NodeStore store, ControlClient client, ScheduledExecutorService executor) throws IOException {
+    KeyRotator(NodeStore store, ControlPlaneClient client, ScheduledExecutorService executor) throws IOException {
         this.store = store;
         this.client = client;
         this.executor = executor;
@@ -48,7 +48,7 @@ final class KeyRotator {
      * Advances the key rotation by one step. New keys are persisted before use, so that a restarted agent recognizes
      * every key on its interfaces.
      */
-    void advance(Member self, ActualNetwork actual) throws IOException {
+    void advance(Member self, ObservedWireGuardState actual) throws IOException {
         WireGuardKeys updated = keys.advance(self, actual, () -> PrivateKey.generate(new SecureRandom()));
         if (!updated.equals(keys)) {
             store.keyStore().saveKeys(updated);
@@ -60,10 +60,10 @@ final class KeyRotator {
      * Sends this node's new public key to a manager during a key rotation, without blocking. Call it on every pass that
      * has no changes to apply, which also retries a failed request.
      */
-    void publishNextKey(Member self, ActualNetwork actual) {
+    void publishNextKey(Member self, ObservedWireGuardState actual) {
         for (InterfaceSlot slot : InterfaceSlot.values()) {
             PrivateKey next = keys.next(slot);
-            boolean rekeying = DesiredNetworkFactory.phase(self) == DesiredNetworkFactory.rekeyPhase(slot);
+            boolean rekeying = DesiredStateFactory.phase(self) == DesiredStateFactory.rekeyPhase(slot);
             boolean ready = slot == InterfaceSlot.MAIN
                     || (next != null
                             && Objects.equals(next.publicKey(), actual.spare().publicKey()));
@@ -79,7 +79,7 @@ final class KeyRotator {
             var request = new ApiRequests.PublishKeyRequest(slot, key);
             String requestId = UUID.randomUUID().toString();
             client.call("POST", "/v1/nodes/" + node + "/keys", request, Void.class, requestId);
-        } catch (ControlException e) {
+        } catch (ControlPlaneException e) {
             LOGGER.log(Level.INFO, "Failed to publish the new WireGuard key; retrying: {0}", e.getMessage());
         } finally {
             publishing.set(false);
@@ -88,7 +88,7 @@ final class KeyRotator {
 
     /** Requests a key rotation if the netmap lists keys that this node does not have, as after a restore. */
     void rotateIfKeysMissing(@Nullable Member self) {
-        if (self != null && DesiredNetworkFactory.isMissingKeys(self, keys)) {
+        if (self != null && DesiredStateFactory.isMissingKeys(self, keys)) {
             LOGGER.log(
                     Level.WARNING,
                     "Netmap lists WireGuard keys that this node does not have; requesting a key rotation");

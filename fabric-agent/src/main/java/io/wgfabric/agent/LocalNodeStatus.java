@@ -5,9 +5,9 @@ import io.wgfabric.agent.firewall.FirewallConflicts;
 import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.HostNetworks;
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -116,7 +116,7 @@ public record LocalNodeStatus(
         }
         Netmap netmap = netmap(store, identity);
         WireGuardBackend tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
-        ActualNetwork actual = tunnel.read();
+        ObservedWireGuardState actual = tunnel.read();
         return new LocalNodeStatus(
                 identity.cluster(),
                 identity.node(),
@@ -146,14 +146,14 @@ public record LocalNodeStatus(
         return List.copyOf(messages);
     }
 
-    private static @Nullable ExitNodeStatus exit(NodeStore store, Netmap netmap, ActualNetwork actual)
+    private static @Nullable ExitNodeStatus exit(NodeStore store, Netmap netmap, ObservedWireGuardState actual)
             throws IOException {
         NodeId node = store.hostSettings().selectedExitNode();
         if (node == null) {
             return null;
         }
         Member member = netmap.member(node).orElse(null);
-        ActualPeer entry = member == null ? null : find(actual.main(), member, InterfaceSlot.MAIN);
+        ObservedPeer entry = member == null ? null : find(actual.main(), member, InterfaceSlot.MAIN);
         Set<Prefix> allowedIps = entry == null ? Set.of() : entry.allowedIps();
         List<Prefix> defaultRoutes =
                 allowedIps.stream().filter(prefix -> prefix.length() == 0).toList();
@@ -173,7 +173,7 @@ public record LocalNodeStatus(
         }
         Member self = netmap.member(identity.node()).orElse(null);
         boolean forwards =
-                self != null && !DesiredNetworkFactory.forwarding(netmap, self).isEmpty();
+                self != null && !DesiredStateFactory.forwarding(netmap, self).isEmpty();
         Set<String> interfaces = self != null && self.isGateway()
                 ? WireGuardBackendFactory.allInterfaces(name)
                 : WireGuardBackendFactory.interfaceNames(name);
@@ -254,8 +254,8 @@ public record LocalNodeStatus(
     /** Measures the round-trip time to a peer, unless it has no session and a ping would trigger a handshake. */
     private static PeerStatus ping(PeerStatus peer, Instant now) {
         Instant handshake = peer.lastHandshake();
-        boolean live =
-                handshake != null && handshake.plus(ActualPeer.SESSION_LIFETIME).isAfter(now);
+        boolean live = handshake != null
+                && handshake.plus(ObservedPeer.SESSION_LIFETIME).isAfter(now);
         if (peer.addresses().isEmpty() || (peer.via() == null && !live)) {
             return peer;
         }
@@ -267,13 +267,13 @@ public record LocalNodeStatus(
         }
     }
 
-    private static PeerStatus peer(Member member, Netmap netmap, ActualNetwork actual) {
-        ActualPeer main = find(actual.main(), member, InterfaceSlot.MAIN);
-        ActualPeer spare = find(actual.spare(), member, InterfaceSlot.SPARE);
+    private static PeerStatus peer(Member member, Netmap netmap, ObservedWireGuardState actual) {
+        ObservedPeer main = find(actual.main(), member, InterfaceSlot.MAIN);
+        ObservedPeer spare = find(actual.spare(), member, InterfaceSlot.SPARE);
         boolean onSpare = member.addresses().stream()
                 .anyMatch(address ->
                         actual.spare().routes().keySet().stream().anyMatch(prefix -> prefix.contains(address)));
-        ActualPeer active = onSpare ? spare : main;
+        ObservedPeer active = onSpare ? spare : main;
         InterfaceSlot slot = onSpare ? InterfaceSlot.SPARE : InterfaceSlot.MAIN;
         return new PeerStatus(
                 member.id(),
@@ -290,7 +290,7 @@ public record LocalNodeStatus(
     }
 
     /** Returns the relay through which WireGuard's allowed IPs route a node, or null if the path is direct. */
-    private static @Nullable NodeName via(Member member, Netmap netmap, ActualInterface state, InterfaceSlot slot) {
+    private static @Nullable NodeName via(Member member, Netmap netmap, ObservedInterface state, InterfaceSlot slot) {
         if (member.addresses().isEmpty()) {
             return null;
         }
@@ -298,7 +298,7 @@ public record LocalNodeStatus(
         Member nextHop = member;
         int longestPrefix = -1;
         for (Member candidate : netmap.members()) {
-            ActualPeer entry = find(state, candidate, slot);
+            ObservedPeer entry = find(state, candidate, slot);
             for (Prefix prefix : entry == null ? Set.<Prefix>of() : entry.allowedIps()) {
                 if (prefix.length() > Math.max(0, longestPrefix)
                         && prefix.isV4() == address.isV4()
@@ -311,11 +311,11 @@ public record LocalNodeStatus(
         return nextHop.id().equals(member.id()) ? null : nextHop.name();
     }
 
-    private static @Nullable ActualPeer find(ActualInterface state, Member member, InterfaceSlot slot) {
+    private static @Nullable ObservedPeer find(ObservedInterface state, Member member, InterfaceSlot slot) {
         return state.peers().get(member.keys().key(slot));
     }
 
-    private static long bytes(@Nullable ActualPeer main, @Nullable ActualPeer spare, boolean received) {
+    private static long bytes(@Nullable ObservedPeer main, @Nullable ObservedPeer spare, boolean received) {
         return Stream.concat(Stream.ofNullable(main), Stream.ofNullable(spare))
                 .mapToLong(peer -> received ? peer.receivedBytes() : peer.sentBytes())
                 .sum();

@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.NetmapStreamClient;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
@@ -25,7 +25,7 @@ final class NetmapReceiver implements AutoCloseable {
 
     private final NodeId node;
     private final VerifiedNetmapStore netmapStore;
-    private final ControlClient client;
+    private final ControlPlaneClient client;
     private final CertificateRenewer renewer;
     private final Runnable onChange;
     private final NetmapStreamClient watch;
@@ -40,7 +40,7 @@ final class NetmapReceiver implements AutoCloseable {
     NetmapReceiver(
             NodeId node,
             VerifiedNetmapStore netmapStore,
-            ControlClient client,
+            ControlPlaneClient client,
             CertificateRenewer renewer,
             Runnable onChange) {
         this.node = node;

@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.HttpClientPool;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.ClusterTrustManager;
@@ -20,9 +20,9 @@ public final class NodeClientFactory {
     private NodeClientFactory() {}
 
     /** Returns a client for the managers in the stored netmap, falling back to those recorded when the node joined. */
-    public static ControlClient of(NodeStore store) throws IOException {
+    public static ControlPlaneClient of(NodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
-        ControlClient client = of(store, identity.managers());
+        ControlPlaneClient client = of(store, identity.managers());
         try {
             SignedNetmap stored = store.netmapFile().read().orElse(SignedNetmap.of(""));
             Netmap netmap = LocalNodeStatus.verify(store, identity, stored);
@@ -35,10 +35,10 @@ public final class NodeClientFactory {
     }
 
     /** Returns a client that connects to the given managers ({@code HOST:PORT}) with the node's certificate. */
-    public static ControlClient of(NodeStore store, List<String> managers) throws IOException {
+    public static ControlPlaneClient of(NodeStore store, List<String> managers) throws IOException {
         ReloadableKeyManager keyManager = keyManager(store.identityStore());
         ClusterTrustManager trust = trustManager(store.identityStore());
-        return new ControlClient(new HttpClientPool(() -> TlsContexts.context(keyManager, trust)), managers, null);
+        return new ControlPlaneClient(new HttpClientPool(() -> TlsContexts.context(keyManager, trust)), managers, null);
     }
 
     /** Returns a TLS context that presents the node's current certificate and trusts the cluster's managers. */

@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.client.NetmapStreamClient;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.api.common.Limits;
@@ -40,7 +40,7 @@ final class PresharedKeyCache {
     private static final Logger LOGGER = System.getLogger(PresharedKeyCache.class.getName());
 
     private final WireGuardKeyStore store;
-    private final ControlClient client;
+    private final ControlPlaneClient client;
     private final NodeId self;
     private final ScheduledExecutorService executor;
     private final Runnable onNewKeys;
@@ -54,7 +54,11 @@ final class PresharedKeyCache {
     private boolean retryScheduled;
 
     PresharedKeyCache(
-            NodeStore store, ControlClient client, NodeId self, ScheduledExecutorService executor, Runnable onNewKeys) {
+            NodeStore store,
+            ControlPlaneClient client,
+            NodeId self,
+            ScheduledExecutorService executor,
+            Runnable onNewKeys) {
         this.store = store.keyStore();
         this.client = client;
         this.self = self;
@@ -120,7 +124,7 @@ final class PresharedKeyCache {
     }
 
     private static boolean hasPublishedSpareKey(Member member) {
-        return member.usesSpare() || DesiredNetworkFactory.phase(member) == KeyRotation.Phase.READY;
+        return member.usesSpare() || DesiredStateFactory.phase(member) == KeyRotation.Phase.READY;
     }
 
     private List<PeerPair> missing() {
@@ -134,7 +138,7 @@ final class PresharedKeyCache {
             for (int from = 0; from < missing.size(); from += Limits.MAX_PSKS_PER_REQUEST) {
                 fetch(missing.subList(from, Math.min(missing.size(), from + Limits.MAX_PSKS_PER_REQUEST)));
             }
-        } catch (ControlException e) {
+        } catch (ControlPlaneException e) {
             LOGGER.log(Level.DEBUG, "Cannot fetch PSKs; retrying: {0}", e.getMessage());
         } catch (RuntimeException | IOException e) {
             LOGGER.log(

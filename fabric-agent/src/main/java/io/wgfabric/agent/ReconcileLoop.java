@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.ReconcileScope.PeerSubset;
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PeerPath;
@@ -12,14 +12,14 @@ import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.underlay.MtuCalculator;
 import io.wgfabric.agent.underlay.RoamingDetector;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.DesiredNetwork;
+import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.HandshakePacer;
-import io.wgfabric.agent.wireguard.NetworkChange.PeerChange;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.Reconciler;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardChange.PeerChange;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
@@ -73,7 +73,7 @@ final class ReconcileLoop {
 
     /** The input of one reconcile pass. It covers the peers in {@code subset}, or all peers if that is null. */
     private record Pass(
-            Netmap netmap, Member self, @Nullable PeerSubset subset, ActualNetwork actual, Instant now) {
+            Netmap netmap, Member self, @Nullable PeerSubset subset, ObservedWireGuardState actual, Instant now) {
         boolean isFull() {
             return subset == null;
         }
@@ -81,7 +81,7 @@ final class ReconcileLoop {
 
     private final NodeStore store;
     private final IdentityStore.Identity identity;
-    private final ControlClient client;
+    private final ControlPlaneClient client;
     private final NetmapReceiver receiver;
     private final StatusReporter reporter;
     private final KeyRotator rotator;
@@ -104,14 +104,14 @@ final class ReconcileLoop {
     private String lastRoutingError = "";
 
     /** The last observed interfaces without their peers, or null if they have been changed since. */
-    private @Nullable ActualNetwork cachedLinks;
+    private @Nullable ObservedWireGuardState cachedLinks;
 
     private volatile @Nullable InterfaceSnapshot snapshot;
 
     ReconcileLoop(
             NodeStore store,
             IdentityStore.Identity identity,
-            ControlClient client,
+            ControlPlaneClient client,
             NetmapReceiver receiver,
             StatusReporter reporter,
             KeyRotator rotator,
@@ -198,7 +198,7 @@ final class ReconcileLoop {
                 return scope.untilResync(clock.nanoTime());
             }
             Pass pass = observe(netmap, self, subset);
-            DesiredNetwork desired = desiredState(pass);
+            DesiredWireGuardState desired = desiredState(pass);
             ReconcilePlan plan = plan(pass, desired);
             apply(pass, desired, plan);
             boolean progressed = report(pass, plan);
@@ -225,7 +225,7 @@ final class ReconcileLoop {
     }
 
     private Pass observeAll(Netmap netmap, Member self) throws IOException {
-        ActualNetwork actual = tunnel.read();
+        ObservedWireGuardState actual = tunnel.read();
         rotator.advance(self, actual);
         pskCache.sync(netmap, self);
         Instant now = clock.instant();
@@ -236,7 +236,7 @@ final class ReconcileLoop {
 
     /** Observes only the given peers, or all peers if the interfaces have changed or other peers are affected. */
     private Pass observeSubset(Netmap netmap, Member self, PeerSubset subset) throws IOException {
-        ActualNetwork cached = cachedLinks;
+        ObservedWireGuardState cached = cachedLinks;
         List<Member> targets = subset.reconciled().members();
         if (cached != null
                 && subset.removed().isEmpty()
@@ -246,7 +246,7 @@ final class ReconcileLoop {
             pskCache.sync(netmap, self);
             return new Pass(netmap, self, subset, cached, clock.instant());
         }
-        ActualNetwork actual = tunnel.read(subset.keys(subset.evaluated()));
+        ObservedWireGuardState actual = tunnel.read(subset.keys(subset.evaluated()));
         Instant now = clock.instant();
         if (!actual.main().exists()
                 || actual.spare().exists()
@@ -301,21 +301,21 @@ final class ReconcileLoop {
         }
     }
 
-    private DesiredNetwork desiredState(Pass pass) {
+    private DesiredWireGuardState desiredState(Pass pass) {
         PeerSubset subset = pass.subset();
         Member self = pass.self();
         Netmap netmap = subset == null ? pass.netmap() : subset.reconciled();
         NodeId exit = pass.isFull() ? routing.loadExitNode(self) : null;
         int mtu = MtuCalculator.mtu(netmap.mtu(), self.endpoints());
-        var context = new DesiredNetworkFactory.LocalContext(
+        var context = new DesiredStateFactory.LocalContext(
                 paths.selected(), paths.hub(), mtu, networks.attached(), exit, pskCache::get);
-        DesiredNetwork desired =
-                networks.restrictToSupported(DesiredNetworkFactory.of(netmap, self, rotator.keys(), context));
+        DesiredWireGuardState desired =
+                networks.restrictToSupported(DesiredStateFactory.of(netmap, self, rotator.keys(), context));
         return pass.isFull() ? handshakes.pace(desired, pass.actual(), pass.now()) : desired;
     }
 
     /** Computes the interface changes. An incremental pass changes only peers, because routes depend on all nodes. */
-    private static ReconcilePlan plan(Pass pass, DesiredNetwork desired) {
+    private static ReconcilePlan plan(Pass pass, DesiredWireGuardState desired) {
         PeerSubset subset = pass.subset();
         if (subset == null) {
             return Reconciler.reconcile(desired, pass.actual(), pass.now());
@@ -341,10 +341,10 @@ final class ReconcileLoop {
      *   <li>Retry stalled handshakes, add devices, and configure forwarding, DNS and firewall exceptions.
      * </ol>
      */
-    private void apply(Pass pass, DesiredNetwork desired, ReconcilePlan plan) throws IOException {
+    private void apply(Pass pass, DesiredWireGuardState desired, ReconcilePlan plan) throws IOException {
         Netmap netmap = pass.netmap();
         Member self = pass.self();
-        ActualNetwork actual = pass.actual();
+        ObservedWireGuardState actual = pass.actual();
         if (pass.isFull()) {
             if (!plan.changes().isEmpty()) {
                 scheduler.markUrgent();

@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.DesiredNetwork;
+import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
@@ -47,7 +47,7 @@ final class RouteConfigFactory {
     @Nullable NodeId loadExitNode(Member self) {
         try {
             exitNode = store.hostSettings().selectedExitNode();
-            if (exitNode != null && DesiredNetworkFactory.isExitNode(self)) {
+            if (exitNode != null && DesiredStateFactory.isExitNode(self)) {
                 warnOnce("Ignoring the exit node setting because this node is itself an exit node");
                 exitNode = null;
             }
@@ -60,7 +60,7 @@ final class RouteConfigFactory {
     RouteConfig create(
             Netmap netmap,
             Member self,
-            DesiredNetwork desired,
+            DesiredWireGuardState desired,
             Set<Prefix> physicalNetworks,
             Collection<String> managers) {
         Set<Integer> ports = new TreeSet<>(ports(self));
@@ -70,7 +70,7 @@ final class RouteConfigFactory {
         }
         Stream<Prefix> deviceRoutes = netmap.devices().stream()
                 .filter(device -> self.id().equals(device.gateway()))
-                .flatMap(device -> DesiredNetworkFactory.routes(device).stream());
+                .flatMap(device -> DesiredStateFactory.routes(device).stream());
         List<Prefix> remoteSubnets = Stream.concat(desired.pools().stream(), deviceRoutes)
                 .filter(network -> network.length() > 0 && !netmap.pools().contains(network))
                 .toList();
@@ -78,7 +78,7 @@ final class RouteConfigFactory {
                 desired.addresses(),
                 netmap.pools(),
                 remoteSubnets,
-                DesiredNetworkFactory.routes(self).stream()
+                DesiredStateFactory.routes(self).stream()
                         .filter(network -> network.length() > 0)
                         .toList(),
                 physicalNetworks,

@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.metrics.PeerReportSampler;
 import io.wgfabric.agent.routing.SubnetReachability;
 import io.wgfabric.api.Rejection.Reason;
@@ -14,7 +14,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.BuildVersion;
-import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
+import io.wgfabric.core.wire.DeviceApiMessages.GatewayKeys;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatResponse;
 import io.wgfabric.core.wire.ProblemType;
@@ -60,7 +60,7 @@ final class StatusReporter {
 
     private final NodeId node;
     private final Supplier<String> backend;
-    private final ControlClient client;
+    private final ControlPlaneClient client;
     private final NetmapReceiver receiver;
     private final CertificateRenewer renewer;
     private final EndpointPublisher endpoints;
@@ -96,7 +96,7 @@ final class StatusReporter {
     StatusReporter(
             NodeId node,
             Supplier<String> backend,
-            ControlClient client,
+            ControlPlaneClient client,
             NetmapReceiver receiver,
             CertificateRenewer renewer,
             EndpointPublisher endpoints,
@@ -167,7 +167,7 @@ final class StatusReporter {
     }
 
     /** Logs once that no manager is reachable, ignoring brief outages such as a failover. */
-    private void warnIfUnreachable(ControlException failure) {
+    private void warnIfUnreachable(ControlPlaneException failure) {
         Instant last = lastContact == null ? startedAt : lastContact;
         if (!warnedUnreachable
                 && !failure.isRejection()
@@ -211,7 +211,7 @@ final class StatusReporter {
                 String path = "/v1/nodes/" + node + "/gateway-keys";
                 gateway.setKeys(client.call("GET", path, null, GatewayKeys.class, RESPONSE_TIMEOUT));
             }
-        } catch (ControlException e) {
+        } catch (ControlPlaneException e) {
             LOGGER.log(Level.DEBUG, "Failed to send a heartbeat: {0}", e.getMessage());
             warnIfUnreachable(e);
             if (e.is(ProblemType.CERTIFICATE_EXPIRED)) {
@@ -313,7 +313,7 @@ final class StatusReporter {
             Heartbeat heartbeat = buildHeartbeat();
             String body = client.callOnce(manager, "POST", HEARTBEAT_PATH, heartbeat, String.class, RESPONSE_TIMEOUT);
             var unused = handleResponse(manager, body);
-        } catch (ControlException e) {
+        } catch (ControlPlaneException e) {
             LOGGER.log(Level.DEBUG, "Failed to query a second manager for the public endpoint: {0}", e.getMessage());
         }
     }

@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -73,11 +73,11 @@ record WireGuardKeys(
      * phase starts. It is promoted once published, or discarded if the phase ends first. An outgoing key is kept while
      * the interface still uses it, because a restarted agent recognizes its own interface by that key.
      */
-    WireGuardKeys advance(Netmap.Member self, ActualNetwork actual, Supplier<PrivateKey> keyGenerator) {
+    WireGuardKeys advance(Netmap.Member self, ObservedWireGuardState actual, Supplier<PrivateKey> keyGenerator) {
         WireGuardKeys result = this;
         for (InterfaceSlot slot : InterfaceSlot.values()) {
             PrivateKey key = next(slot);
-            boolean rekeying = DesiredNetworkFactory.phase(self) == DesiredNetworkFactory.rekeyPhase(slot);
+            boolean rekeying = DesiredStateFactory.phase(self) == DesiredStateFactory.rekeyPhase(slot);
             if (key == null) {
                 result = rekeying ? result.withNext(slot, keyGenerator.get()) : result;
             } else if (self.keys().key(slot).equals(key.publicKey())) {
@@ -89,8 +89,8 @@ record WireGuardKeys(
         return result;
     }
 
-    private static boolean isInstalled(ActualNetwork actual, InterfaceSlot slot, PrivateKey key) {
-        int index = slot == InterfaceSlot.MAIN ? ActualNetwork.MAIN : ActualNetwork.SPARE;
+    private static boolean isInstalled(ObservedWireGuardState actual, InterfaceSlot slot, PrivateKey key) {
+        int index = slot == InterfaceSlot.MAIN ? ObservedWireGuardState.MAIN : ObservedWireGuardState.SPARE;
         return Objects.equals(actual.slot(index).publicKey(), key.publicKey());
     }
 

@@ -10,15 +10,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.paths.PingResult;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.DesiredNetwork;
+import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.FakeWireGuardBackend;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.Reconciler;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
@@ -103,7 +103,7 @@ class KeyRotationCrashTest {
         /** Returns the index of the WireGuard interface (main or spare) that routes packets to the address. */
         int egressSlot(Address target) {
             boolean spare = tunnel.read().spare().routes().containsKey(target.toPrefix());
-            return spare ? ActualNetwork.SPARE : ActualNetwork.MAIN;
+            return spare ? ObservedWireGuardState.SPARE : ObservedWireGuardState.MAIN;
         }
     }
 
@@ -177,7 +177,7 @@ class KeyRotationCrashTest {
             }
             assertFalse(isRotating(), context);
             for (SimulatedAgent node : nodes) {
-                ActualNetwork actual = node.tunnel.read();
+                ObservedWireGuardState actual = node.tunnel.read();
                 assertEquals(Set.of(), actual.spare().routes().keySet(), context);
                 assertEquals(node.self().keys().withGeneration(0), node.stored.publicKeys(), context);
                 assertEquals(node.self().keys().main(), actual.main().publicKey(), context);
@@ -206,7 +206,7 @@ class KeyRotationCrashTest {
         /** Runs a reconcile pass that crashes after the given number of changes, counting a key file write as one. */
         private void reconcile(SimulatedAgent node, int changes, @Nullable String context) {
             int remaining = changes;
-            ActualNetwork actual = node.tunnel.read();
+            ObservedWireGuardState actual = node.tunnel.read();
             WireGuardKeys updated = node.stored.advance(node.self(), actual, this::freshKey);
             if (!updated.equals(node.stored)) {
                 if (remaining-- == 0) {
@@ -221,10 +221,10 @@ class KeyRotationCrashTest {
             }
             Map<NodeId, PeerPath> paths =
                     new PathSelector().select(node.netmap, node.self(), actual, other -> PingResult.NONE, NOW);
-            var local = new DesiredNetworkFactory.LocalContext(paths, null, 1420, List.of(), null, node.psks::get);
-            DesiredNetwork desired = DesiredNetworkFactory.of(node.netmap, node.self(), node.stored, local);
+            var local = new DesiredStateFactory.LocalContext(paths, null, 1420, List.of(), null, node.psks::get);
+            DesiredWireGuardState desired = DesiredStateFactory.of(node.netmap, node.self(), node.stored, local);
             ReconcilePlan plan = Reconciler.reconcile(desired, actual, NOW);
-            for (NetworkChange change : plan.changes()) {
+            for (WireGuardChange change : plan.changes()) {
                 if (remaining-- == 0) {
                     return;
                 }
@@ -250,8 +250,8 @@ class KeyRotationCrashTest {
 
         /** Returns whether both nodes have a live session on the WireGuard interface and allow each other's address. */
         private static boolean accepts(SimulatedAgent from, SimulatedAgent to, int slot) {
-            ActualPeer sending = entry(from, to, slot);
-            ActualPeer receiving = entry(to, from, slot);
+            ObservedPeer sending = entry(from, to, slot);
+            ObservedPeer receiving = entry(to, from, slot);
             return sending != null
                     && receiving != null
                     && sending.isLive(NOW)
@@ -260,7 +260,7 @@ class KeyRotationCrashTest {
                     && receiving.allowedIps().contains(from.address.toPrefix());
         }
 
-        private static @Nullable ActualPeer entry(SimulatedAgent owner, SimulatedAgent peer, int slot) {
+        private static @Nullable ObservedPeer entry(SimulatedAgent owner, SimulatedAgent peer, int slot) {
             PublicKey key = peer.tunnel.read().slot(slot).publicKey();
             return key == null ? null : owner.tunnel.read().slot(slot).peers().get(key);
         }
@@ -270,8 +270,8 @@ class KeyRotationCrashTest {
             for (SimulatedAgent from : nodes) {
                 for (SimulatedAgent to : nodes) {
                     for (int slot = 0; slot < 2; slot++) {
-                        ActualPeer initiator = from == to ? null : entry(from, to, slot);
-                        ActualPeer responder = initiator == null ? null : entry(to, from, slot);
+                        ObservedPeer initiator = from == to ? null : entry(from, to, slot);
+                        ObservedPeer responder = initiator == null ? null : entry(to, from, slot);
                         if (initiator != null
                                 && responder != null
                                 && initiator.keepaliveSeconds() > 0
@@ -339,13 +339,13 @@ class KeyRotationCrashTest {
 
         private void publish(SimulatedAgent node) {
             Member member = netmap.member(node.id).orElseThrow();
-            Phase phase = DesiredNetworkFactory.phase(member);
-            if (phase == null || phase != DesiredNetworkFactory.phase(node.self())) {
+            Phase phase = DesiredStateFactory.phase(member);
+            if (phase == null || phase != DesiredStateFactory.phase(node.self())) {
                 return;
             }
             for (InterfaceSlot slot : InterfaceSlot.values()) {
                 PrivateKey next = node.stored.next(slot);
-                if (next != null && phase == DesiredNetworkFactory.rekeyPhase(slot)) {
+                if (next != null && phase == DesiredStateFactory.rekeyPhase(slot)) {
                     NodeKeys keys = member.keys().withKey(slot, next.publicKey(), generation);
                     updateMember(member, slot == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK, keys);
                     advanceReadyNodes();
@@ -354,9 +354,9 @@ class KeyRotationCrashTest {
         }
 
         private void advanceReadyNodes() {
-            if (netmap.members().stream().noneMatch(other -> DesiredNetworkFactory.phase(other) == Phase.REKEY_SPARE)) {
+            if (netmap.members().stream().noneMatch(other -> DesiredStateFactory.phase(other) == Phase.REKEY_SPARE)) {
                 netmap.members().stream()
-                        .filter(other -> DesiredNetworkFactory.phase(other) == Phase.READY)
+                        .filter(other -> DesiredStateFactory.phase(other) == Phase.READY)
                         .forEach(other -> updateMember(other, Phase.MOVE_OUT, null));
             }
         }

@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.system.AgentClock;
 import io.wgfabric.agent.system.NetworkConfigException;
-import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.FakeWireGuardBackend;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -114,7 +114,7 @@ class ReconcileLoopTest {
     @Test
     void idlePassChangesNothing() throws InterruptedException {
         converge();
-        ActualNetwork before = wireGuard.read();
+        ObservedWireGuardState before = wireGuard.read();
         Duration convergedAt = elapsed;
 
         assertEquals(List.of(), runPass());
@@ -133,7 +133,7 @@ class ReconcileLoopTest {
     /** Brings up the tunnel and stops before the wait for the next resync. */
     private void converge() throws InterruptedException {
         runPass();
-        wireGuard.handshake(ActualNetwork.MAIN, members.get(1).keys().main(), START);
+        wireGuard.handshake(ObservedWireGuardState.MAIN, members.get(1).keys().main(), START);
         agent.loop().reconcile();
     }
 
@@ -180,12 +180,12 @@ class ReconcileLoopTest {
     /** Records the effects on WireGuard and on the host in one list. */
     private final class FakeSystem implements WireGuardBackend, ReconcileLoop.Host {
         @Override
-        public ActualNetwork read() {
+        public ObservedWireGuardState read() {
             return wireGuard.read();
         }
 
         @Override
-        public void apply(List<NetworkChange> changes) {
+        public void apply(List<WireGuardChange> changes) {
             if (!changes.isEmpty()) {
                 effects.add("tunnel");
             }

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -31,15 +31,16 @@ class WireGuardKeysTest {
         return peerMember(1, published, List.of(), List.of(), Instant.EPOCH, rotation);
     }
 
-    private static ActualInterface slot(@Nullable PrivateKey key) {
-        return key == null ? ActualInterface.absent() : upInterface(key.publicKey(), Map.of());
+    private static ObservedInterface slot(@Nullable PrivateKey key) {
+        return key == null ? ObservedInterface.absent() : upInterface(key.publicKey(), Map.of());
     }
 
-    private ActualNetwork actual(@Nullable PrivateKey spare) {
-        return new ActualNetwork(slot(keys.current(InterfaceSlot.MAIN)), slot(spare));
+    private ObservedWireGuardState actual(@Nullable PrivateKey spare) {
+        return new ObservedWireGuardState(slot(keys.current(InterfaceSlot.MAIN)), slot(spare));
     }
 
-    private WireGuardKeys advance(WireGuardKeys from, NodeKeys published, @Nullable Phase phase, ActualNetwork actual) {
+    private WireGuardKeys advance(
+            WireGuardKeys from, NodeKeys published, @Nullable Phase phase, ObservedWireGuardState actual) {
         return from.advance(self(published, phase), actual, () -> next);
     }
 

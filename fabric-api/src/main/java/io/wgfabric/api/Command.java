@@ -10,7 +10,7 @@ import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.SigningKeyType;
@@ -250,7 +250,7 @@ public sealed interface Command {
     record SetPolicy(@Nullable AccessPolicy policy) implements Command {
         @Override
         public int contentFeatureLevel() {
-            return policy != null && policy.selectors().anyMatch(Selector.parse("role:device")::equals) ? 7 : 1;
+            return policy != null && policy.selectors().anyMatch(PolicySelector.parse("role:device")::equals) ? 7 : 1;
         }
     }
 

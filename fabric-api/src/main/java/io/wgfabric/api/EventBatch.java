@@ -11,7 +11,7 @@ import java.util.List;
  *     or predates a recovery. If so, {@code events} is empty: resynchronize from {@link Fabric#view()} and continue
  *     from {@code next}
  */
-public record EventBatch(List<Event> events, Cursor next, boolean missed) {
+public record EventBatch(List<Event> events, AuditLogCursor next, boolean missed) {
     public EventBatch {
         events = List.copyOf(events);
     }

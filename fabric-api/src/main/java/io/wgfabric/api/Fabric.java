@@ -31,7 +31,7 @@ public interface Fabric extends AutoCloseable {
      *
      * <p>Cancel the future to stop waiting. It fails with {@link UnavailableException} when the fabric is closed.
      */
-    CompletableFuture<EventBatch> changesAfter(Cursor cursor);
+    CompletableFuture<EventBatch> changesAfter(AuditLogCursor cursor);
 
     /**
      * Registers a listener that receives the latest view of the replicated state after each change. Rapid changes may

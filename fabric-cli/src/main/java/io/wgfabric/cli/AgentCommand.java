@@ -78,7 +78,7 @@ abstract class AgentCommand implements Callable<Integer> {
         try {
             return call();
         } catch (Exception e) {
-            return FabricCommand.reportFailure(e, nodeOptions.err(), commandName, false);
+            return RootCommand.reportFailure(e, nodeOptions.err(), commandName, false);
         }
     }
 

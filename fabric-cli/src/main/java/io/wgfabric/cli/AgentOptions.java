@@ -1,7 +1,7 @@
 package io.wgfabric.cli;
 
 import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.LeaveClient;
+import io.wgfabric.agent.ClusterLeaveClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.cli.support.FastArgParser;
 import java.io.IOException;
@@ -38,7 +38,7 @@ final class AgentOptions {
         if (metricsFile != null) {
             agent.exportMetrics(metricsFile);
         }
-        Runnable stopCommandServer = CliDelegationServer.start(
+        Runnable stopCommandServer = CommandForwardingServer.start(
                 store.directory(),
                 command -> command instanceof PeerCommand.StatusCommand status && status.bindTo(store));
         Runnable stop = () -> {
@@ -60,7 +60,7 @@ final class AgentOptions {
 
     private static void leave(NodeStore store) {
         try {
-            LeaveClient.leave(store);
+            ClusterLeaveClient.leave(store);
         } catch (IOException | RuntimeException e) {
             LOGGER.log(Level.WARNING, "Failed to deregister this ephemeral node: {0}", e.getMessage());
         }

@@ -1,11 +1,11 @@
 package io.wgfabric.cli;
 
-import static io.wgfabric.cli.CliDelegationConnection.SEPARATOR;
-import static io.wgfabric.cli.CliDelegationConnection.buildId;
+import static io.wgfabric.cli.CommandForwardingConnection.SEPARATOR;
+import static io.wgfabric.cli.CommandForwardingConnection.buildId;
 
 import io.wgfabric.agent.LibraryPreloader;
-import io.wgfabric.cli.CliDelegationConnection.Frame;
-import io.wgfabric.cli.CliDelegationConnection.FrameType;
+import io.wgfabric.cli.CommandForwardingConnection.Frame;
+import io.wgfabric.cli.CommandForwardingConnection.FrameType;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.core.crypto.TlsContexts;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point of the {@code fabric} command. Starting a JVM takes longer than most commands, so they are delegated
- * to the node running on this host ({@link CliDelegationServer}) if possible. To start quickly, this class loads few
+ * to the node running on this host ({@link CommandForwardingServer}) if possible. To start quickly, this class loads few
  * classes and uses no lambdas.
  */
 public final class FabricMain {
@@ -52,7 +52,7 @@ public final class FabricMain {
         int status = !startsNode(arguments)
                 ? delegate(List.of(arguments))
                 : arguments[0].equals("peer") ? runAgent(arguments) : NOT_HANDLED;
-        return status == NOT_HANDLED ? FabricCommand.run(arguments) : status;
+        return status == NOT_HANDLED ? RootCommand.run(arguments) : status;
     }
 
     private static int runAgent(String[] arguments) {
@@ -78,10 +78,10 @@ public final class FabricMain {
             if (socket == null || !Files.exists(socket)) {
                 return NOT_HANDLED;
             }
-            try (CliDelegationConnection connection =
-                    new CliDelegationConnection(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
+            try (CommandForwardingConnection connection =
+                    new CommandForwardingConnection(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
                 Terminal terminal = Terminal.current();
-                CliDelegationConnection.Watchdog watchdog = connection.closeAfter(READY_TIMEOUT_SECONDS);
+                CommandForwardingConnection.Watchdog watchdog = connection.closeAfter(READY_TIMEOUT_SECONDS);
                 String capabilities = (terminal.stdoutIsTty ? "1" : "0")
                         + (terminal.stdinIsTty ? "1" : "0")
                         + (terminal.colorEnabled ? "1" : "0");
@@ -99,7 +99,7 @@ public final class FabricMain {
             }
             String message =
                     "the local node stopped while running this command; check whether it took effect before retrying\n";
-            print(System.err, FabricCommand.ERROR_PREFIX + message);
+            print(System.err, RootCommand.ERROR_PREFIX + message);
             return 1;
         }
     }
@@ -128,9 +128,9 @@ public final class FabricMain {
         return null;
     }
 
-    private static int relayIo(CliDelegationConnection connection, Terminal terminal) throws IOException {
+    private static int relayIo(CommandForwardingConnection connection, Terminal terminal) throws IOException {
         while (true) {
-            CliDelegationConnection.Watchdog watchdog = connection.closeAfter(IDLE_TIMEOUT_SECONDS);
+            CommandForwardingConnection.Watchdog watchdog = connection.closeAfter(IDLE_TIMEOUT_SECONDS);
             Frame frame = connection.receive();
             watchdog.cancel();
             if (frame.type() == FrameType.EXIT) {

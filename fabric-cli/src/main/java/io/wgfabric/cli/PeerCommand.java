@@ -1,14 +1,14 @@
 package io.wgfabric.cli;
 
-import static io.wgfabric.cli.FabricCommand.utf8Writer;
+import static io.wgfabric.cli.RootCommand.utf8Writer;
 import static io.wgfabric.cli.output.TableCellFormatter.bytes;
 
+import io.wgfabric.agent.ClusterLeaveClient;
 import io.wgfabric.agent.ExitNodeSelector;
-import io.wgfabric.agent.LeaveClient;
 import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.admin.NodeCommand;
@@ -386,9 +386,9 @@ final class PeerCommand {
 
         private static void leave(NodeStore store) throws IOException {
             try {
-                LeaveClient.leave(store);
-            } catch (ControlException e) {
-                if (e.status() != ControlException.UNREACHABLE) {
+                ClusterLeaveClient.leave(store);
+            } catch (ControlPlaneException e) {
+                if (e.status() != ControlPlaneException.UNREACHABLE) {
                     throw e;
                 }
                 throw new IOException(
@@ -397,11 +397,11 @@ final class PeerCommand {
         }
 
         private static void forceLeave(NodeStore store) throws IOException {
-            if (CliDelegationServer.isListening(store.directory())) {
+            if (CommandForwardingServer.isListening(store.directory())) {
                 throw new IOException("the agent is running and would bring the tunnel back"
                         + " up; stop it first: systemctl stop fabric-agent");
             }
-            LeaveClient.tearDown(store);
+            ClusterLeaveClient.tearDown(store);
             store.erase();
         }
     }

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.cli.support.PassphraseOptions;
 import io.wgfabric.manager.server.BackupRestorer;
-import io.wgfabric.manager.server.ServerEnvironment;
+import io.wgfabric.manager.server.ManagerDependencies;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -73,7 +73,7 @@ final class RestoreBackupCommand implements Callable<Integer> {
             return 0;
         }
         ServerSettings settings = options.settings();
-        ServerEnvironment environment =
+        ManagerDependencies environment =
                 ServerCommand.environment(commandLine.getErr()).withPassphrase(passphrase);
         Path dataDir = options.dataDir();
         Revision revision = restore.execute(dataDir, settings, RecoverQuorumCommand.currentUser(), reason, environment);

@@ -13,8 +13,8 @@ import io.wgfabric.cli.admin.SealingKeyCommands;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.output.ErrorMessages;
 import io.wgfabric.cli.output.Terminal;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.AddressPoolOptions;
-import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.cli.support.PassphraseOptions;
 import io.wgfabric.cli.support.Subcommands;
@@ -23,10 +23,10 @@ import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.server.ManagerDependencies;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.NativeCryptoInstaller;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
-import io.wgfabric.manager.server.ServerEnvironment;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -69,12 +69,12 @@ final class ServerCommand {
 
     private static final Duration INITIAL_TOKEN_TTL = Duration.ofHours(24);
 
-    static ServerEnvironment environment(PrintWriter err) {
+    static ManagerDependencies environment(PrintWriter err) {
         return environment(err, ReplicatedLogFactory::jgroups);
     }
 
-    private static ServerEnvironment environment(PrintWriter err, ReplicatedLogFactory replication) {
-        return new ServerEnvironment(
+    private static ManagerDependencies environment(PrintWriter err, ReplicatedLogFactory replication) {
+        return new ManagerDependencies(
                 RestServer.FRONTEND,
                 replication,
                 new InProcessAgentLauncher(),
@@ -95,7 +95,7 @@ final class ServerCommand {
         @Mixin
         private LoggingOptions logOptions = new LoggingOptions();
 
-        abstract ManagerServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException;
+        abstract ManagerServer start(ServerOptions serverOptions, ManagerDependencies environment) throws IOException;
 
         abstract void printStartupMessage(ManagerServer server, ServerOptions serverOptions, PrintWriter out);
 
@@ -121,7 +121,7 @@ final class ServerCommand {
             }
             var access = new ManagerApiClientFactory.CachingClientProvider(options.dataDir());
             Runnable stopCommandServer =
-                    CliDelegationServer.start(options.dataDir(), command -> shareClient(access, command));
+                    CommandForwardingServer.start(options.dataDir(), command -> shareClient(access, command));
             Thread shutdownHook = new Thread(() -> stop(server, stopCommandServer), "fabric-stop");
             Runtime.getRuntime().addShutdownHook(shutdownHook);
             printStartupMessage(server, options, out);
@@ -141,7 +141,7 @@ final class ServerCommand {
 
         /** Gives a CLI command this process's API client. Returns false if the command cannot run in this process. */
         private static boolean shareClient(ManagerApiClientFactory.CachingClientProvider access, Object command) {
-            if (!(command instanceof ApiCommand apiCommand)) {
+            if (!(command instanceof AbstractApiCommand apiCommand)) {
                 return false;
             }
             try {
@@ -154,7 +154,7 @@ final class ServerCommand {
         }
 
         private static void printError(PrintWriter err, String message) {
-            ConsoleLogging.printMessage(err, java.util.logging.Level.SEVERE, FabricCommand.ERROR_PREFIX, message, null);
+            ConsoleLogging.printMessage(err, java.util.logging.Level.SEVERE, RootCommand.ERROR_PREFIX, message, null);
         }
 
         /** Removes the shutdown hook, so that a failure does not exit with the status 0 of a requested shutdown. */
@@ -208,7 +208,7 @@ final class ServerCommand {
         }
 
         @Override
-        ManagerServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
+        ManagerServer start(ServerOptions serverOptions, ManagerDependencies environment) throws IOException {
             ManagerServer server =
                     ManagerServer.init(serverOptions.dataDir(), serverOptions.settings(), pools.pools(), environment);
             if (topology != Topology.MESH) {
@@ -287,7 +287,7 @@ final class ServerCommand {
         }
 
         @Override
-        ManagerServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
+        ManagerServer start(ServerOptions serverOptions, ManagerDependencies environment) throws IOException {
             return ManagerServer.join(
                     serverOptions.dataDir(), serverOptions.settings(), token, managerOption.addresses(), environment);
         }
@@ -338,7 +338,7 @@ final class ServerCommand {
         private ManagerAddressOption managerOption = new ManagerAddressOption();
 
         @Override
-        ManagerServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
+        ManagerServer start(ServerOptions serverOptions, ManagerDependencies environment) throws IOException {
             Path dataDir = serverOptions.dataDir();
             ServerSettings settings = serverOptions.applyTo(ManagerServer.settings(dataDir));
             return ManagerServer.run(dataDir, settings, managerOption.addresses(), environment);

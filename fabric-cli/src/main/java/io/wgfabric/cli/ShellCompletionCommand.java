@@ -43,7 +43,7 @@ final class ShellCompletionCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
-        out.print(NodeNameCompleter.expandPlaceholders(AutoComplete.bash("fabric", FabricCommand.commandLine())));
+        out.print(NodeNameCompleter.expandPlaceholders(AutoComplete.bash("fabric", RootCommand.commandLine())));
         out.flush();
         return 0;
     }

@@ -11,7 +11,7 @@ import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
-import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,10 +52,10 @@ class AccessPolicyCommandTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         Path file = Files.copy(root.resolve("m1/operator.json"), root.resolve("mine.json"));
         cluster.joinManager("m2", first);
-        assertEquals(1, OperatorFile.read(file).managers().size());
+        assertEquals(1, OperatorCredentialFile.read(file).managers().size());
         await().until(() -> {
-            FabricCommand.commandLine().execute("node", "list", "-o", "json", "--context", file.toString());
-            return OperatorFile.read(file).managers().size() == 2;
+            RootCommand.commandLine().execute("node", "list", "-o", "json", "--context", file.toString());
+            return OperatorCredentialFile.read(file).managers().size() == 2;
         });
     }
 

@@ -16,7 +16,7 @@ import tools.jackson.databind.JsonNode;
 public record CapturedCliResult(int exitCode, String out, String err) {
 
     public static CapturedCliResult execute(String... arguments) {
-        return execute(FabricCommand.commandLine(), arguments);
+        return execute(RootCommand.commandLine(), arguments);
     }
 
     static CapturedCliResult execute(CommandLine commandLine, String... arguments) {

@@ -24,7 +24,7 @@ class CommandTreeTest {
 
     @Test
     void partialTreeGivesSameHelpAndSuggestions() {
-        CommandLine fullTree = FabricCommand.commandLine();
+        CommandLine fullTree = RootCommand.commandLine();
         List<List<String>> paths = new ArrayList<>();
         collect(fullTree, List.of(), paths);
         List<List<String>> invocations = new ArrayList<>(List.of(
@@ -36,14 +36,14 @@ class CommandTreeTest {
 
         for (List<String> invocation : invocations) {
             String[] args = invocation.toArray(String[]::new);
-            CapturedCliResult partial = CapturedCliResult.execute(FabricCommand.commandLine(args), args);
+            CapturedCliResult partial = CapturedCliResult.execute(RootCommand.commandLine(args), args);
             assertEquals(CapturedCliResult.execute(fullTree, args), partial, invocation.toString());
         }
     }
 
     @Test
     void loadsOnlyInvokedSubcommand() {
-        CommandLine root = FabricCommand.commandLine("peer", "run", "--data", "status");
+        CommandLine root = RootCommand.commandLine("peer", "run", "--data", "status");
 
         assertEquals(Set.of("peer"), root.getSubcommands().keySet());
         root.getSubcommands()

@@ -4,9 +4,9 @@ import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.cli.doctor.DiagnosticResult;
+import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.doctor.DoctorCommand;
-import io.wgfabric.cli.doctor.Finding;
-import io.wgfabric.cli.doctor.Finding.Severity;
 import io.wgfabric.manager.server.ClusterTestBase;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,9 +52,9 @@ class DoctorCommandTest extends ClusterTestBase {
     @Test
     void tableFitsEightyColumnsAndListsFailuresFirst() {
         String longRemedy = "replace it ".repeat(20).strip();
-        List<Finding> findings = List.of(
-                new Finding("rights", Severity.OK, "6 files are accessible only to their owner", ""),
-                new Finding("state", Severity.FAILED, "m1 has " + "a".repeat(200), longRemedy));
+        List<DiagnosticResult> findings = List.of(
+                new DiagnosticResult("rights", Severity.OK, "6 files are accessible only to their owner", ""),
+                new DiagnosticResult("state", Severity.FAILED, "m1 has " + "a".repeat(200), longRemedy));
 
         String text = DoctorCommand.format(findings);
 

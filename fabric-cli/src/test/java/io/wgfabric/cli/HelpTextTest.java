@@ -20,7 +20,7 @@ class HelpTextTest {
 
     @Test
     void everyCommandHasExample() {
-        List<CommandLine> commands = allCommands(FabricCommand.commandLine());
+        List<CommandLine> commands = allCommands(RootCommand.commandLine());
 
         assertTrue(commands.size() > 40, "expected more than 40 commands, found " + commands.size());
         for (CommandLine command : commands) {
@@ -47,7 +47,7 @@ class HelpTextTest {
 
     @Test
     void helpFitsEightyColumns() {
-        for (CommandLine command : allCommands(FabricCommand.commandLine())) {
+        for (CommandLine command : allCommands(RootCommand.commandLine())) {
             for (String line : command.getUsageMessage(Ansi.OFF).lines().toList()) {
                 assertTrue(line.length() <= 80, command.getCommandSpec().qualifiedName() + ": " + line);
             }

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
@@ -105,8 +105,8 @@ class JsonLoggingTest extends ClusterTestBase {
             String agentRequestId = loggedRequestId("Joined the cluster as web-1");
             String managerRequestId = loggedRequestId(") joined from");
 
-            ControlException rejection = assertThrows(
-                    ControlException.class,
+            ControlPlaneException rejection = assertThrows(
+                    ControlPlaneException.class,
                     () -> JoinClient.join(new NodeStore(root.resolve("p2")), joinParameters(token, "web-2")));
 
             CapturedCliResult audit = CapturedCliResult.executeIn(root.resolve("m1"), "audit", "-o", "json");

@@ -40,7 +40,7 @@ class WatchOptionTest extends ClusterTestBase {
         cluster.init("m1");
         String dataDir = root.resolve("m1").toString();
         StringWriter out = new StringWriter();
-        CommandLine commandLine = FabricCommand.commandLine();
+        CommandLine commandLine = RootCommand.commandLine();
         commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(new StringWriter(), true));
         Thread watcher =
                 new Thread(() -> commandLine.execute("status", "--watch", "-o", "json", "--data", dataDir), "watcher");

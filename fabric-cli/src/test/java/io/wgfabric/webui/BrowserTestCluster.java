@@ -16,9 +16,9 @@ import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.server.AgentLauncher;
+import io.wgfabric.manager.server.ManagerDependencies;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
-import io.wgfabric.manager.server.ServerEnvironment;
 import io.wgfabric.manager.server.TestCluster;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -46,8 +46,12 @@ final class BrowserTestCluster implements AutoCloseable {
     BrowserTestCluster(Path root, int count, SimulatedNodes.PairReporter pairReporter) throws IOException {
         this.root = root;
         nodes = new SimulatedNodes(root, pairReporter);
-        ServerEnvironment environment = new ServerEnvironment(
-                RestServer.FRONTEND, ReplicatedLogFactory::jgroups, new FakeMesh(), InstantSource.system(), line -> {});
+        ManagerDependencies environment = new ManagerDependencies(
+                RestServer.FRONTEND,
+                ReplicatedLogFactory::jgroups,
+                new FakeAgentLauncher(),
+                InstantSource.system(),
+                line -> {});
         managers.add(ManagerServer.init(root.resolve("m1"), settings("m1"), POOLS, environment));
         for (int number = 2; number <= count; number++) {
             String name = "m" + number;
@@ -73,7 +77,7 @@ final class BrowserTestCluster implements AutoCloseable {
     }
 
     /** A fake agent launcher that creates no interfaces; {@link SimulatedNodes} sends the manager's heartbeats. */
-    private final class FakeMesh implements AgentLauncher {
+    private final class FakeAgentLauncher implements AgentLauncher {
         @Override
         public void check(ServerSettings settings) {
             // No host prerequisites.

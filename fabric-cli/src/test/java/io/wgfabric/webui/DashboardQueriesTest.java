@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.TestCluster;
@@ -127,7 +127,7 @@ class DashboardQueriesTest {
         fixture.nodes.join("web-" + round, token);
         try {
             fixture.nodes.join("nobody-" + round, token.substring(0, token.length() - 4) + "AAAA");
-        } catch (ControlException e) {
+        } catch (ControlPlaneException e) {
             assertTrue(e.isRejection(), e.getMessage());
         }
     }

@@ -11,10 +11,10 @@ import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.SignedJWT;
-import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.cli.FabricCommand;
+import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.cli.RootCommand;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
-import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -75,7 +75,7 @@ class KeycloakSignInTest {
 
     private static String run(StringWriter output, String... arguments) {
         PrintWriter out = new PrintWriter(output, true);
-        FabricCommand.commandLine().setOut(out).setErr(out).execute(arguments);
+        RootCommand.commandLine().setOut(out).setErr(out).execute(arguments);
         return output.toString();
     }
 
@@ -145,17 +145,17 @@ class KeycloakSignInTest {
 
     /** Sends a request with an OIDC ID token to a manager that learned the sign-in settings only through Raft. */
     private static String callSecondManager(String idToken, String method, String path) throws IOException {
-        OperatorFile admin = OperatorFile.read(fabric.adminFile());
+        OperatorCredentialFile admin = OperatorCredentialFile.read(fabric.adminFile());
         List<String> second =
                 List.of("127.0.0.1:" + fabric.managers.get(1).settings().port());
         return ManagerApiClientFactory.forOperator(
-                        new OperatorFile(admin.cluster(), second, admin.authority(), idToken))
+                        new OperatorCredentialFile(admin.cluster(), second, admin.authority(), idToken))
                 .call(method, path, null, String.class);
     }
 
     private static void assertRejected(String expectedMessage, String idToken) {
-        ControlException rejection =
-                assertThrows(ControlException.class, () -> callSecondManager(idToken, "GET", "/v1/nodes"));
+        ControlPlaneException rejection =
+                assertThrows(ControlPlaneException.class, () -> callSecondManager(idToken, "GET", "/v1/nodes"));
         assertEquals(401, rejection.status());
         assertTrue(String.valueOf(rejection.getMessage()).contains(expectedMessage), rejection.getMessage());
     }
@@ -165,7 +165,7 @@ class KeycloakSignInTest {
         String genuine = keycloak.idToken("staff", KeycloakTestServer.CLIENT, "bob");
         assertTrue(callSecondManager(genuine, "GET", "/v1/session").contains("\"access\":\"viewer\""));
         Executable delete = () -> callSecondManager(genuine, "DELETE", "/v1/identity-provider");
-        assertEquals(403, assertThrows(ControlException.class, delete).status());
+        assertEquals(403, assertThrows(ControlPlaneException.class, delete).status());
 
         SignedJWT parsed = SignedJWT.parse(genuine);
         SignedJWT forged = new SignedJWT(parsed.getHeader(), parsed.getJWTClaimsSet());

@@ -2,7 +2,7 @@ package io.wgfabric.webui;
 
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.TunnelReport;
@@ -38,7 +38,7 @@ final class SimulatedNodes implements AutoCloseable {
         @Nullable TunnelReport report(String name, String other, NodeId otherId);
     }
 
-    private record HeartbeatSender(NodeId id, ControlClient client) {}
+    private record HeartbeatSender(NodeId id, ControlPlaneClient client) {}
 
     private final Path root;
     private final PairReporter pairReporter;

@@ -2,7 +2,7 @@ package io.wgfabric.core;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,10 +26,10 @@ public final class AuditVerifier {
             return "entry " + entry.number() + " does not chain to entry " + previous.number()
                     + ": one of them was modified";
         }
-        if (entry.number() == 1 && !previousHash.equals(AuditChain.INITIAL_HASH)) {
+        if (entry.number() == 1 && !previousHash.equals(AuditLogHashChain.INITIAL_HASH)) {
             return "entry 1 does not start from the initial hash of the audit log";
         }
-        if (!AuditChain.verify(previousHash, entry)) {
+        if (!AuditLogHashChain.verify(previousHash, entry)) {
             return "entry " + entry.number() + " was modified: its hash does not match its contents";
         }
         first = previous == null ? entry : first;

@@ -19,7 +19,7 @@ import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
-import io.wgfabric.core.manager.RejectionAggregator;
+import io.wgfabric.core.manager.RejectedRequestAggregator;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
@@ -40,17 +40,17 @@ public final class EmbeddedFabric implements AutoCloseable {
     private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
-    private final RejectionAggregator rejections;
+    private final RejectedRequestAggregator rejections;
     private final TokenIssuer tokens;
-    private final NodeAdmission admission;
+    private final NodeJoinService admission;
 
     /** Assembles a fabric from a manager's components. Applications use the manager or {@link #inMemory} instead. */
     public EmbeddedFabric(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
             NetmapPublisher netmaps,
-            RejectionAggregator rejections,
-            NodeAdmission admission) {
+            RejectedRequestAggregator rejections,
+            NodeJoinService admission) {
         this.fabric = fabric;
         this.keyring = keyring;
         this.netmaps = netmaps;
@@ -64,8 +64,8 @@ public final class EmbeddedFabric implements AutoCloseable {
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
-        RejectionAggregator rejections = new RejectionAggregator();
-        NodeAdmission admission = new NodeAdmission(
+        RejectedRequestAggregator rejections = new RejectedRequestAggregator();
+        NodeJoinService admission = new NodeJoinService(
                 fabric, keyring, netmaps, rejections, view -> sealingKey, fabric.clock(), node -> false);
         return new EmbeddedFabric(fabric, keyring, netmaps, rejections, admission);
     }
@@ -183,7 +183,7 @@ public final class EmbeddedFabric implements AutoCloseable {
         return tokens;
     }
 
-    public NodeAdmission admission() {
+    public NodeJoinService admission() {
         return admission;
     }
 
@@ -197,9 +197,9 @@ public final class EmbeddedFabric implements AutoCloseable {
 
     /**
      * Returns the counters of requests that were rejected before they became commands.
-     * {@link RejectionAggregator#flush} writes them to the audit log.
+     * {@link RejectedRequestAggregator#flush} writes them to the audit log.
      */
-    public RejectionAggregator rejections() {
+    public RejectedRequestAggregator rejections() {
         return rejections;
     }
 

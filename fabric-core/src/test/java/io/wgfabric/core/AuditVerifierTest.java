@@ -13,7 +13,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +55,7 @@ class AuditVerifierTest {
 
     @Test
     void acceptsIntactChain() {
-        assertNull(firstError(AuditChain.INITIAL_HASH, entries));
+        assertNull(firstError(AuditLogHashChain.INITIAL_HASH, entries));
         assertTrue(entries.size() >= 4);
     }
 
@@ -82,7 +82,7 @@ class AuditVerifierTest {
         List<AuditEntry> altered = new ArrayList<>(entries);
         altered.set(1, changed);
 
-        String error = requireNonNull(firstError(AuditChain.INITIAL_HASH, altered));
+        String error = requireNonNull(firstError(AuditLogHashChain.INITIAL_HASH, altered));
         assertTrue(error.startsWith("entry 2 was modified"), error);
     }
 
@@ -91,15 +91,15 @@ class AuditVerifierTest {
         List<AuditEntry> gap = new ArrayList<>(entries);
         gap.remove(2);
 
-        assertEquals("audit log has a gap: entry 4 follows entry 2", firstError(AuditChain.INITIAL_HASH, gap));
+        assertEquals("audit log has a gap: entry 4 follows entry 2", firstError(AuditLogHashChain.INITIAL_HASH, gap));
     }
 
     @Test
     void rejectsEntryWithWrongPreviousHash() {
         AuditVerifier verifier = new AuditVerifier();
 
-        assertNull(verifier.check(AuditChain.INITIAL_HASH, entries.get(0)));
-        String error = requireNonNull(verifier.check(AuditChain.INITIAL_HASH, entries.get(1)));
+        assertNull(verifier.check(AuditLogHashChain.INITIAL_HASH, entries.get(0)));
+        String error = requireNonNull(verifier.check(AuditLogHashChain.INITIAL_HASH, entries.get(1)));
         assertTrue(error.startsWith("entry 2 does not chain to entry 1"), error);
     }
 }

@@ -36,7 +36,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
-import io.wgfabric.core.replica.StateView;
+import io.wgfabric.core.replica.ReplicatedStateView;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.JoinRequest;
@@ -157,7 +157,7 @@ class EmbeddedFabricTest {
 
     @Test
     void stateContainsNoPlaintextPrivateKeys() {
-        String state = new String(StateCodec.encode(((StateView) view()).state()), StandardCharsets.UTF_8);
+        String state = new String(StateCodec.encode(((ReplicatedStateView) view()).state()), StandardCharsets.UTF_8);
         assertTrue(state.contains("authority-key"));
         // The Base64 prefixes of DER-encoded PKCS #8 keys.
         assertFalse(state.contains("MIGHAgEA") || state.contains("MC4CAQAw") || state.contains("MEECAQAw"), state);

@@ -29,7 +29,7 @@ import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Certificates;
@@ -292,8 +292,8 @@ class NodeJoinCostTest {
     /** Allows one node to reach a port of another, and returns each node's resulting netmap. */
     private Map<NodeId, PublishedNetmap> allowPort(String port) {
         AccessRule rule = new AccessRule(
-                List.of(Selector.parse("node:peer-2")),
-                List.of(Selector.parse("node:peer-3")),
+                List.of(PolicySelector.parse("node:peer-2")),
+                List.of(PolicySelector.parse("node:peer-3")),
                 List.of(PortRange.parse(port)));
         submit(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
         FabricView view = fabric.fabric().view();

@@ -1,12 +1,12 @@
 package io.wgfabric.jgroups;
 
 import io.wgfabric.core.crypto.NodeIdentity;
-import io.wgfabric.core.log.LogMetricsListener;
+import io.wgfabric.core.log.RaftLogMetricsListener;
 import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.net.TransportConfig;
 import io.wgfabric.jgroups.raft.RaftSettings;
 import io.wgfabric.jgroups.stack.JGroupsStateMachineAdapter;
@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JGroupsLog implements ReplicatedLog {
     private final RaftNode node;
-    private volatile LogMetricsListener meter = LogMetricsListener.NONE;
+    private volatile RaftLogMetricsListener meter = RaftLogMetricsListener.NONE;
 
     private JGroupsLog(RaftNode node) {
         this.node = node;
@@ -60,7 +60,7 @@ public final class JGroupsLog implements ReplicatedLog {
     }
 
     @Override
-    public void start(Replica replica) {
+    public void start(ReplicatedStateMachine replica) {
         node.start(replica);
     }
 
@@ -102,7 +102,7 @@ public final class JGroupsLog implements ReplicatedLog {
     }
 
     @Override
-    public void setMetricsListener(LogMetricsListener newMeter) {
+    public void setMetricsListener(RaftLogMetricsListener newMeter) {
         meter = newMeter;
         node.setMeter(newMeter);
     }

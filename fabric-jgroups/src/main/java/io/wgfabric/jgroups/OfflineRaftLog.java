@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups;
 
-import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.raft.PersistentRaftState;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.wal.SnapshotStore;
@@ -42,7 +42,7 @@ public final class OfflineRaftLog implements Closeable {
      * Applies the snapshot and all later commands to a replica. This includes commands not known to be committed,
      * because a quorum may have acknowledged any of them.
      */
-    public void replay(Replica replica) throws IOException {
+    public void replay(ReplicatedStateMachine replica) throws IOException {
         PersistentRaftState state = wal.persistentState();
         SnapshotStore.StoredSnapshot snapshot = wal.snapshots().latest();
         if (snapshot != null) {

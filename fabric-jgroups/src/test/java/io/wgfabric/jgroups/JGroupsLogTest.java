@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.log.LogMetricsListener;
+import io.wgfabric.core.log.RaftLogMetricsListener;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.jgroups.RaftTestCluster.TestMember;
@@ -65,7 +65,7 @@ class JGroupsLogTest {
     void reportsLatenciesToMeter() throws Exception {
         TestMember a = cluster.bootstrap("a");
         List<String> events = new CopyOnWriteArrayList<>();
-        a.log().setMetricsListener(new LogMetricsListener() {
+        a.log().setMetricsListener(new RaftLogMetricsListener() {
             @Override
             public void entriesWritten(int entries, long nanos) {
                 events.add("wrote " + entries + (nanos > 0 ? " with latency" : " without latency"));

@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups;
 
-import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A replica that records every command and returns the number applied so far. Safe to read from any thread. */
-public final class RecordingReplica implements Replica {
+public final class RecordingReplica implements ReplicatedStateMachine {
     private final List<String> commands = new ArrayList<>();
     private @Nullable Throwable haltCause;
     private int restoreCount;

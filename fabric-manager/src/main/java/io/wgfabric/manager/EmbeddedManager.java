@@ -16,10 +16,10 @@ import io.wgfabric.manager.rest.RestApiContext;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
+import io.wgfabric.manager.server.ManagerDependencies;
 import io.wgfabric.manager.server.ManagerHttpServer;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
-import io.wgfabric.manager.server.ServerEnvironment;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -210,8 +210,8 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     private ManagerServer openWithRetry() throws InterruptedException {
-        ServerEnvironment environment = new ServerEnvironment(
-                new EmbeddedFrontend(),
+        ManagerDependencies environment = new ManagerDependencies(
+                new ApplicationHttpServer(),
                 ReplicatedLogFactory::jgroups,
                 new InProcessAgentLauncher(),
                 InstantSource.system(),
@@ -231,7 +231,7 @@ public final class EmbeddedManager implements AutoCloseable {
         throw new InterruptedException();
     }
 
-    private ManagerServer open(ServerEnvironment environment) throws IOException {
+    private ManagerServer open(ManagerDependencies environment) throws IOException {
         List<HostPort> otherMembers =
                 members.stream().filter(member -> !member.equals(self)).toList();
         if (ManagerServer.exists(dataDirectory)) {
@@ -286,7 +286,7 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     /** Connects the manager's REST API and certificate to the application's already running HTTP server. */
-    private final class EmbeddedFrontend implements ManagerHttpServer {
+    private final class ApplicationHttpServer implements ManagerHttpServer {
         @Override
         public void check(ServerSettings unused) {
             // The application owns the port.

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.sun.net.httpserver.HttpsServer;
-import io.wgfabric.api.Cursor;
+import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.ClusterId;
@@ -113,8 +113,11 @@ class EmbeddedManagerTest {
         EmbeddedManager second = start(2);
         ClusterId cluster = clusterOf(first);
         assertEquals(List.of(cluster, cluster), List.of(clusterOf(second), clusterOf(third)));
-        Cursor cursor =
-                second.fabric().fabric().changesAfter(Cursor.START).join().next();
+        AuditLogCursor cursor = second.fabric()
+                .fabric()
+                .changesAfter(AuditLogCursor.START)
+                .join()
+                .next();
         stopAll();
         assertEquals(Phase.STOPPED, first.status().phase());
 

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.Cursor;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.Outcome;
@@ -140,11 +140,11 @@ class EmbeddingApiTest {
     @Test
     void streamsEventsAfterCursor() {
         TokenIssuer.IssuedToken token = issueToken("acme");
-        EventBatch first = fabric.fabric().changesAfter(Cursor.START).join();
+        EventBatch first = fabric.fabric().changesAfter(AuditLogCursor.START).join();
         assertEquals(List.of(new Event.TokenCreated(token.token().id())), first.events());
 
         CompletableFuture<EventBatch> pending =
-                fabric.fabric().changesAfter(Cursor.parse(first.next().toString()));
+                fabric.fabric().changesAfter(AuditLogCursor.parse(first.next().toString()));
         NodeId nodeId = new TestPeer("box-1").join(fabric, token.text()).id();
         assertEquals(
                 List.of(new Event.TokenUsed(token.token().id(), nodeId), new Event.NodeJoined(nodeId)),
@@ -166,7 +166,7 @@ class EmbeddingApiTest {
     @Test
     void expiredCursorReportsMissedEvents() {
         IntStream.range(0, Limits.MAX_AUDIT_ENTRIES).forEach(number -> submit(new Command.ReleaseNode(NodeId.of(7))));
-        EventBatch changes = fabric.fabric().changesAfter(Cursor.START).join();
+        EventBatch changes = fabric.fabric().changesAfter(AuditLogCursor.START).join();
         assertTrue(changes.missed());
         issueToken("acme");
         assertEquals(

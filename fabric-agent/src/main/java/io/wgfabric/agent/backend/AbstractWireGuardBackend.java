@@ -6,13 +6,13 @@ import io.wgfabric.agent.routing.LinkStateCache;
 import io.wgfabric.agent.routing.PolicyRoutingRules;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.ProcessRunner;
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.InterfaceCounters;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PeerConfig;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.net.PublicKey;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,18 +95,18 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     abstract boolean bind(String name, int port);
 
     /** Sets the private key and replaces all peers. */
-    abstract void reset(String name, NetworkChange.SetPrivateKey change);
+    abstract void reset(String name, WireGuardChange.SetPrivateKey change);
 
     /** Applies peer changes in as few transactions as possible. */
-    abstract void changePeers(String name, List<NetworkChange.PeerChange> changes);
+    abstract void changePeers(String name, List<WireGuardChange.PeerChange> changes);
 
     @Override
-    public final ActualNetwork read() {
+    public final ObservedWireGuardState read() {
         return read(cache.get(), null);
     }
 
     @Override
-    public final ActualNetwork read(Set<PublicKey> peers) {
+    public final ObservedWireGuardState read(Set<PublicKey> peers) {
         return read(cache.get(), peers);
     }
 
@@ -114,7 +114,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     public final Optional<InterfaceCounters> counters() {
         return monitor.routingGeneration() == LinkMonitor.UNAVAILABLE
                 ? Optional.empty()
-                : InterfaceCounters.read(names.get(ActualNetwork.MAIN));
+                : InterfaceCounters.read(names.get(ObservedWireGuardState.MAIN));
     }
 
     /** Seeds the cache with freshly read interface state. Throws if an interface belongs to another program. */
@@ -124,17 +124,18 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         interfacesPreexisted = !snapshots.isEmpty();
     }
 
-    private ActualNetwork read(Map<String, Iproute2Client.LinkSnapshot> snapshot, @Nullable Set<PublicKey> peerFilter) {
-        String main = names.get(ActualNetwork.MAIN);
-        String spare = names.get(ActualNetwork.SPARE);
-        return new ActualNetwork(
+    private ObservedWireGuardState read(
+            Map<String, Iproute2Client.LinkSnapshot> snapshot, @Nullable Set<PublicKey> peerFilter) {
+        String main = names.get(ObservedWireGuardState.MAIN);
+        String spare = names.get(ObservedWireGuardState.SPARE);
+        return new ObservedWireGuardState(
                 read(main, snapshot.get(main), peerFilter), read(spare, snapshot.get(spare), peerFilter));
     }
 
-    private ActualInterface read(
+    private ObservedInterface read(
             String name, Iproute2Client.@Nullable LinkSnapshot snapshot, @Nullable Set<PublicKey> peerFilter) {
         if (snapshot == null) {
-            return ActualInterface.absent();
+            return ObservedInterface.absent();
         }
         WireGuardState state;
         try {
@@ -143,13 +144,13 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
             // The interface may have disappeared because its userspace process was killed.
             cache.invalidate();
             if (iproute.find(name) == null) {
-                return ActualInterface.absent();
+                return ObservedInterface.absent();
             }
             throw e;
         }
         requireOwned(name, state);
         Iproute2Client.LinkState link = snapshot.link();
-        return new ActualInterface(
+        return new ObservedInterface(
                 true,
                 link.up(),
                 link.mtu(),
@@ -169,34 +170,34 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     }
 
     @Override
-    public final void apply(List<NetworkChange> changes) {
+    public final void apply(List<WireGuardChange> changes) {
         try {
             applyChanges(changes);
         } finally {
-            if (!changes.stream().allMatch(NetworkChange.PeerChange.class::isInstance)) {
+            if (!changes.stream().allMatch(WireGuardChange.PeerChange.class::isInstance)) {
                 cache.invalidate();
             }
         }
     }
 
-    private void applyChanges(List<NetworkChange> changes) {
+    private void applyChanges(List<WireGuardChange> changes) {
         LinkChangeApplier applier = new LinkChangeApplier();
         int index = 0;
         while (index < changes.size()) {
-            NetworkChange change = changes.get(index);
+            WireGuardChange change = changes.get(index);
             String name = names.get(change.slot());
-            List<NetworkChange.LinkChange> settings = consecutiveLinkSettings(changes, index);
+            List<WireGuardChange.LinkChange> settings = consecutiveLinkSettings(changes, index);
             if (settings.size() > 1 && iproute.applyBatch(name, settings)) {
                 index += settings.size();
-            } else if (change instanceof NetworkChange.LinkChange link) {
+            } else if (change instanceof WireGuardChange.LinkChange link) {
                 link.accept(applier);
                 index++;
-            } else if (change instanceof NetworkChange.PeerChange) {
-                List<NetworkChange.PeerChange> batch = nextBatch(changes, index, NetworkChange.PeerChange.class);
+            } else if (change instanceof WireGuardChange.PeerChange) {
+                List<WireGuardChange.PeerChange> batch = nextBatch(changes, index, WireGuardChange.PeerChange.class);
                 changePeers(name, batch);
                 index += batch.size();
             } else {
-                List<NetworkChange.RouteChange> batch = nextBatch(changes, index, NetworkChange.RouteChange.class);
+                List<WireGuardChange.RouteChange> batch = nextBatch(changes, index, WireGuardChange.RouteChange.class);
                 iproute.changeRoutes(names, batch);
                 index += batch.size();
             }
@@ -204,24 +205,24 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     }
 
     /** Returns the consecutive address and MTU changes for one interface, beginning at {@code start}. */
-    private static List<NetworkChange.LinkChange> consecutiveLinkSettings(List<NetworkChange> changes, int start) {
+    private static List<WireGuardChange.LinkChange> consecutiveLinkSettings(List<WireGuardChange> changes, int start) {
         int slot = changes.get(start).slot();
         return changes.subList(start, changes.size()).stream()
                 .takeWhile(change -> change.slot() == slot
-                        && (change instanceof NetworkChange.AddAddress || change instanceof NetworkChange.SetMtu))
-                .map(NetworkChange.LinkChange.class::cast)
+                        && (change instanceof WireGuardChange.AddAddress || change instanceof WireGuardChange.SetMtu))
+                .map(WireGuardChange.LinkChange.class::cast)
                 .toList();
     }
 
     /** Returns the consecutive changes from {@code start} that can be sent to WireGuard or {@code ip} together. */
-    static <T extends NetworkChange> List<T> nextBatch(List<NetworkChange> changes, int start, Class<T> type) {
+    static <T extends WireGuardChange> List<T> nextBatch(List<WireGuardChange> changes, int start, Class<T> type) {
         int slot = changes.get(start).slot();
         List<T> batch = new ArrayList<>();
         int bytes = 0;
-        for (NetworkChange change : changes.subList(start, changes.size())) {
+        for (WireGuardChange change : changes.subList(start, changes.size())) {
             bytes += estimateBytes(change);
             boolean full = !batch.isEmpty() && bytes > MAX_REQUEST_BYTES;
-            boolean otherSlot = change instanceof NetworkChange.PeerChange && change.slot() != slot;
+            boolean otherSlot = change instanceof WireGuardChange.PeerChange && change.slot() != slot;
             if (full || otherSlot || !type.isInstance(change)) {
                 break;
             }
@@ -230,13 +231,13 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         return batch;
     }
 
-    private static int estimateBytes(NetworkChange change) {
+    private static int estimateBytes(WireGuardChange change) {
         int prefixes = 1;
-        if (change instanceof NetworkChange.AddPeer add) {
+        if (change instanceof WireGuardChange.AddPeer add) {
             prefixes = add.peer().allowedIps().size();
-        } else if (change instanceof NetworkChange.AddAllowedIps add) {
+        } else if (change instanceof WireGuardChange.AddAllowedIps add) {
             prefixes = add.allowedIps().size();
-        } else if (change instanceof NetworkChange.ReplaceAllowedIps replace) {
+        } else if (change instanceof WireGuardChange.ReplaceAllowedIps replace) {
             prefixes = replace.allowedIps().size();
         }
         return CHANGE_BYTES + PREFIX_BYTES * prefixes;
@@ -275,7 +276,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     @Override
     public final void tearDown() {
         cache.invalidate();
-        for (String name : List.of(names.get(ActualNetwork.SPARE), names.get(ActualNetwork.MAIN))) {
+        for (String name : List.of(names.get(ObservedWireGuardState.SPARE), names.get(ObservedWireGuardState.MAIN))) {
             if (read(name, iproute.query(List.of(name)).get(name), Set.of()).exists()) {
                 delete(name);
             } else {
@@ -285,29 +286,29 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         cache.invalidate();
     }
 
-    private final class LinkChangeApplier implements NetworkChange.LinkVisitor {
+    private final class LinkChangeApplier implements WireGuardChange.LinkVisitor {
         @Override
-        public void createInterface(NetworkChange.CreateInterface change) {
+        public void createInterface(WireGuardChange.CreateInterface change) {
             create(names.get(change.slot()));
         }
 
         @Override
-        public void addAddress(NetworkChange.AddAddress change) {
+        public void addAddress(WireGuardChange.AddAddress change) {
             iproute.addAddress(names.get(change.slot()), change.address());
         }
 
         @Override
-        public void removeAddress(NetworkChange.RemoveAddress change) {
+        public void removeAddress(WireGuardChange.RemoveAddress change) {
             iproute.removeAddress(names.get(change.slot()), change.address());
         }
 
         @Override
-        public void setMtu(NetworkChange.SetMtu change) {
+        public void setMtu(WireGuardChange.SetMtu change) {
             iproute.setMtu(names.get(change.slot()), change.mtu());
         }
 
         @Override
-        public void bringUp(NetworkChange.BringUp change) {
+        public void bringUp(WireGuardChange.BringUp change) {
             String name = names.get(change.slot());
             iproute.setLooseRpFilter(name);
             ProcessRunner.Result result = iproute.bringUp(name);
@@ -320,7 +321,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
 
         /** Binds the listen port. If it is in use, deletes a new interface, or restores an existing one's port. */
         @Override
-        public void setListenPort(NetworkChange.SetListenPort change) {
+        public void setListenPort(WireGuardChange.SetListenPort change) {
             String name = names.get(change.slot());
             WireGuardState before = readState(name);
             if (bind(name, change.port())) {
@@ -341,21 +342,22 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
 
         /** Sets the private key with as many peers as fit into one request, then adds the remaining peers. */
         @Override
-        public void setPrivateKey(NetworkChange.SetPrivateKey change) {
+        public void setPrivateKey(WireGuardChange.SetPrivateKey change) {
             ownKeys.add(change.key().publicKey());
-            List<NetworkChange> peers = new ArrayList<>();
-            change.peers().forEach(peer -> peers.add(new NetworkChange.AddPeer(change.slot(), peer)));
+            List<WireGuardChange> peers = new ArrayList<>();
+            change.peers().forEach(peer -> peers.add(new WireGuardChange.AddPeer(change.slot(), peer)));
             int batchSize = peers.isEmpty()
                     ? 0
-                    : nextBatch(peers, 0, NetworkChange.PeerChange.class).size();
+                    : nextBatch(peers, 0, WireGuardChange.PeerChange.class).size();
             List<PeerConfig> initialPeers = change.peers().subList(0, batchSize);
-            var first = new NetworkChange.SetPrivateKey(change.slot(), change.key(), change.listenPort(), initialPeers);
+            var first =
+                    new WireGuardChange.SetPrivateKey(change.slot(), change.key(), change.listenPort(), initialPeers);
             reset(names.get(change.slot()), first);
             apply(peers.subList(batchSize, peers.size()));
         }
 
         @Override
-        public void deleteInterface(NetworkChange.DeleteInterface change) {
+        public void deleteInterface(WireGuardChange.DeleteInterface change) {
             delete(names.get(change.slot()));
         }
     }

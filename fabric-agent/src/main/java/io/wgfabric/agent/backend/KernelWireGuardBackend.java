@@ -3,7 +3,7 @@ package io.wgfabric.agent.backend;
 import io.wgfabric.agent.routing.Iproute2Client;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.agent.system.SecretBuffer;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.net.PublicKey;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,7 +66,7 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
     }
 
     @Override
-    void reset(String name, NetworkChange.SetPrivateKey change) {
+    void reset(String name, WireGuardChange.SetPrivateKey change) {
         byte[] config = WgToolCodec.encodeReset(change);
         runAndWipe(List.of("wg", "setconf", name, STDIN), config, "cannot set the private key of " + name);
     }
@@ -81,7 +81,7 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
 
     /** Adds peers with {@code wg addconf}. Other changes use command-line arguments, which never contain secrets. */
     @Override
-    void changePeers(String name, List<NetworkChange.PeerChange> changes) {
+    void changePeers(String name, List<WireGuardChange.PeerChange> changes) {
         PeerBatch batch = new PeerBatch(name);
         changes.forEach(change -> change.accept(batch));
         batch.flush();
@@ -96,7 +96,7 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
         }
     }
 
-    private final class PeerBatch implements NetworkChange.PeerVisitor {
+    private final class PeerBatch implements WireGuardChange.PeerVisitor {
         private final String name;
         private final SecretBuffer pendingConfig = WgToolCodec.newConfigBuffer();
         private final List<String> pendingArgs = new ArrayList<>();
@@ -128,7 +128,7 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
         }
 
         @Override
-        public void addPeer(NetworkChange.AddPeer change) {
+        public void addPeer(WireGuardChange.AddPeer change) {
             if (!pendingArgs.isEmpty()) {
                 flush();
             }
@@ -137,28 +137,28 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
 
         /** Sets all allowed IPs of the peer, because not every version of {@code wg} can add them incrementally. */
         @Override
-        public void addAllowedIps(NetworkChange.AddAllowedIps change) {
+        public void addAllowedIps(WireGuardChange.AddAllowedIps change) {
             appendPeerArgs(change.key(), "allowed-ips", WgToolCodec.join(change.allowedIps()));
         }
 
         @Override
-        public void replaceAllowedIps(NetworkChange.ReplaceAllowedIps change) {
+        public void replaceAllowedIps(WireGuardChange.ReplaceAllowedIps change) {
             appendPeerArgs(change.key(), "allowed-ips", WgToolCodec.join(change.allowedIps()));
         }
 
         @Override
-        public void setEndpoint(NetworkChange.SetEndpoint change) {
+        public void setEndpoint(WireGuardChange.SetEndpoint change) {
             appendPeerArgs(change.key(), "endpoint", change.endpoint().toString());
         }
 
         @Override
-        public void setKeepalive(NetworkChange.SetKeepalive change) {
+        public void setKeepalive(WireGuardChange.SetKeepalive change) {
             appendPeerArgs(change.key(), "persistent-keepalive", Integer.toString(change.seconds()));
         }
 
         /** Passes the PSK on standard input, because a configuration file would also replace the allowed IPs. */
         @Override
-        public void setPresharedKey(NetworkChange.SetPresharedKey change) {
+        public void setPresharedKey(WireGuardChange.SetPresharedKey change) {
             flush();
             List<String> command =
                     List.of("wg", "set", name, "peer", change.key().toString(), "preshared-key", STDIN);
@@ -166,7 +166,7 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
         }
 
         @Override
-        public void removePeer(NetworkChange.RemovePeer change) {
+        public void removePeer(WireGuardChange.RemovePeer change) {
             appendPeerArgs(change.key(), "remove");
         }
     }

@@ -1,11 +1,11 @@
 package io.wgfabric.agent.backend;
 
 import io.wgfabric.agent.system.SecretBuffer;
-import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.ObservedPeer;
 import io.wgfabric.agent.wireguard.PeerConfig;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
@@ -27,7 +27,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes and parses UAPI, the configuration protocol of userspace WireGuard (wireguard.com/xplatform). */
-final class UapiCodec implements NetworkChange.PeerVisitor {
+final class UapiCodec implements WireGuardChange.PeerVisitor {
     private static final HexFormat HEX = HexFormat.of();
     private static final byte[] PRIVATE_KEY = ascii("private_key=");
     private static final byte[] PEER = ascii("\npublic_key=");
@@ -43,7 +43,7 @@ final class UapiCodec implements NetworkChange.PeerVisitor {
 
     private final SecretBuffer request = new SecretBuffer(MAX_BYTES).append("set=1\n");
 
-    static byte[] encodePeerChanges(List<NetworkChange.PeerChange> changes) {
+    static byte[] encodePeerChanges(List<WireGuardChange.PeerChange> changes) {
         UapiCodec codec = new UapiCodec();
         changes.forEach(change -> change.accept(codec));
         return codec.request.append("\n").drainOrThrow();
@@ -97,43 +97,43 @@ final class UapiCodec implements NetworkChange.PeerVisitor {
     }
 
     @Override
-    public void addPeer(NetworkChange.AddPeer change) {
+    public void addPeer(WireGuardChange.AddPeer change) {
         appendPeer(change.peer());
     }
 
     @Override
-    public void addAllowedIps(NetworkChange.AddAllowedIps change) {
+    public void addAllowedIps(WireGuardChange.AddAllowedIps change) {
         selectExistingPeer(change.key());
         change.added().forEach(prefix -> appendLine("allowed_ip", prefix));
     }
 
     @Override
-    public void replaceAllowedIps(NetworkChange.ReplaceAllowedIps change) {
+    public void replaceAllowedIps(WireGuardChange.ReplaceAllowedIps change) {
         selectExistingPeer(change.key());
         appendLine("replace_allowed_ips", true);
         change.allowedIps().forEach(prefix -> appendLine("allowed_ip", prefix));
     }
 
     @Override
-    public void setEndpoint(NetworkChange.SetEndpoint change) {
+    public void setEndpoint(WireGuardChange.SetEndpoint change) {
         selectExistingPeer(change.key());
         appendLine("endpoint", change.endpoint());
     }
 
     @Override
-    public void setKeepalive(NetworkChange.SetKeepalive change) {
+    public void setKeepalive(WireGuardChange.SetKeepalive change) {
         selectExistingPeer(change.key());
         appendLine("persistent_keepalive_interval", change.seconds());
     }
 
     @Override
-    public void setPresharedKey(NetworkChange.SetPresharedKey change) {
+    public void setPresharedKey(WireGuardChange.SetPresharedKey change) {
         selectExistingPeer(change.key());
         appendPresharedKey(change.presharedKey());
     }
 
     @Override
-    public void removePeer(NetworkChange.RemovePeer change) {
+    public void removePeer(WireGuardChange.RemovePeer change) {
         selectExistingPeer(change.key());
         appendLine("remove", true);
     }
@@ -156,7 +156,7 @@ final class UapiCodec implements NetworkChange.PeerVisitor {
         PublicKey publicKey = extractPublicKey(response, derivePublicKey);
         List<PresharedKey> psks = extractPresharedKeys(response);
         int port = 0;
-        Map<PublicKey, ActualPeer> peers = new HashMap<>();
+        Map<PublicKey, ObservedPeer> peers = new HashMap<>();
         PeerBuilder peer = null;
         for (String line :
                 new String(response, StandardCharsets.US_ASCII).lines().toList()) {
@@ -300,11 +300,11 @@ final class UapiCodec implements NetworkChange.PeerVisitor {
             }
         }
 
-        ActualPeer toPeer() {
+        ObservedPeer toPeer() {
             Instant handshake = handshakeSeconds == 0 && handshakeNanos == 0
                     ? null
                     : Instant.ofEpochSecond(handshakeSeconds, handshakeNanos);
-            return new ActualPeer(
+            return new ObservedPeer(
                     allowedIps, endpoint, keepaliveSeconds, handshake, receivedBytes, sentBytes, presharedKey);
         }
     }

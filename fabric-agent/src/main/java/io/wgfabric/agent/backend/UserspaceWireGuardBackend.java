@@ -3,8 +3,8 @@ package io.wgfabric.agent.backend;
 import io.wgfabric.agent.routing.Iproute2Client;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.ProcessRunner;
-import io.wgfabric.agent.wireguard.NetworkChange;
 import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.net.PublicKey;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -223,12 +223,12 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     }
 
     @Override
-    void reset(String name, NetworkChange.SetPrivateKey change) {
+    void reset(String name, WireGuardChange.SetPrivateKey change) {
         sendConfig(name, UapiCodec.encodeReset(change.key(), change.peers()));
     }
 
     @Override
-    void changePeers(String name, List<NetworkChange.PeerChange> changes) {
+    void changePeers(String name, List<WireGuardChange.PeerChange> changes) {
         sendConfig(name, UapiCodec.encodePeerChanges(changes));
     }
 

@@ -2,10 +2,10 @@ package io.wgfabric.agent.backend;
 
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.SecretBuffer;
-import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.ObservedPeer;
 import io.wgfabric.agent.wireguard.PeerConfig;
 import io.wgfabric.agent.wireguard.PresharedKey;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +34,7 @@ final class WgToolCodec {
     private WgToolCodec() {}
 
     /** Returns a {@code wg} configuration that sets the private key, keeps the listen port and replaces all peers. */
-    static byte[] encodeReset(NetworkChange.SetPrivateKey change) {
+    static byte[] encodeReset(WireGuardChange.SetPrivateKey change) {
         SecretBuffer config = newConfigBuffer()
                 .append("[Interface]\nPrivateKey = ")
                 .appendAndWipe(change.key().secretBase64())
@@ -86,7 +86,7 @@ final class WgToolCodec {
             throw new NetworkConfigException("'wg show dump' produced no output");
         }
         String[] interfaceColumns = lines.get(0).split("\t", -1);
-        Map<PublicKey, ActualPeer> peers = new HashMap<>();
+        Map<PublicKey, ObservedPeer> peers = new HashMap<>();
         Set<String> peerKeys = peerFilter == null
                 ? null
                 : peerFilter.stream().map(PublicKey::toString).collect(Collectors.toSet());
@@ -136,7 +136,7 @@ final class WgToolCodec {
         return text.equals(NONE) ? null : PublicKey.parse(text);
     }
 
-    private static ActualPeer parsePeer(String[] columns, List<PresharedKey> psks) {
+    private static ObservedPeer parsePeer(String[] columns, List<PresharedKey> psks) {
         Set<Prefix> allowedIps = new TreeSet<>();
         if (!columns[3].equals(NONE)) {
             for (String prefix : columns[3].split(",", -1)) {
@@ -144,7 +144,7 @@ final class WgToolCodec {
             }
         }
         long handshake = Long.parseLong(columns[4]);
-        return new ActualPeer(
+        return new ObservedPeer(
                 allowedIps,
                 UapiCodec.parseEndpoint(columns[2]),
                 columns[7].equals("off") ? 0 : Integer.parseInt(columns[7]),

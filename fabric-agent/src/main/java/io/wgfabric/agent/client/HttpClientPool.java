@@ -56,7 +56,7 @@ public final class HttpClientPool {
     }
 
     /** Discards a client's connections if the failure was a response timeout. */
-    synchronized void discardOnTimeout(HttpClient client, ControlException failure) {
+    synchronized void discardOnTimeout(HttpClient client, ControlPlaneException failure) {
         if (!(failure.getCause() instanceof HttpTimeoutException) || isConnectTimeout(failure)) {
             return;
         }
@@ -67,7 +67,7 @@ public final class HttpClientPool {
         }
     }
 
-    static boolean isConnectTimeout(ControlException failure) {
+    static boolean isConnectTimeout(ControlPlaneException failure) {
         return failure.getCause() instanceof HttpConnectTimeoutException;
     }
 }

@@ -80,7 +80,7 @@ public final class NetmapStreamClient implements AutoCloseable {
         }
     }
 
-    private final ControlClient client;
+    private final ControlPlaneClient client;
     private final Listener listener;
     private final Thread reader;
     private final Thread watchdog;
@@ -92,7 +92,7 @@ public final class NetmapStreamClient implements AutoCloseable {
     /** Whether the reader thread is opening a stream, and so may be interrupted. Guarded by {@code this}. */
     private boolean connecting;
 
-    public NetmapStreamClient(ControlClient client, Listener listener) {
+    public NetmapStreamClient(ControlPlaneClient client, Listener listener) {
         this.client = client;
         this.listener = listener;
         reader = daemon("fabric-watch", this::run);
@@ -134,7 +134,7 @@ public final class NetmapStreamClient implements AutoCloseable {
                 if (!read(stream)) {
                     backoff = previousBackoff;
                 }
-            } catch (ControlException e) {
+            } catch (ControlPlaneException e) {
                 if (e.isRejection()) {
                     boolean quarantined = listener.onRejected(e.slug(), String.valueOf(e.getMessage()), e.asOf());
                     maxBackoff = quarantined ? MAX_QUARANTINE_BACKOFF : MAX_BACKOFF;

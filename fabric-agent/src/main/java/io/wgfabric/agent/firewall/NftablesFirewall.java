@@ -1,7 +1,7 @@
 package io.wgfabric.agent.firewall;
 
-import io.wgfabric.agent.system.MonitorProcess;
 import io.wgfabric.agent.system.ProcessRunner;
+import io.wgfabric.agent.system.SystemEventMonitor;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
@@ -27,8 +27,8 @@ public final class NftablesFirewall {
 
     private final ProcessRunner runner;
     private final AtomicLong changeCount = new AtomicLong();
-    private final MonitorProcess monitor;
-    private final NftablesFlushGuard flushGuard;
+    private final SystemEventMonitor monitor;
+    private final NftablesFlushProtection flushGuard;
     private final Map<String, TableState> tables = new HashMap<>();
     /** The tables whose removal must be detected immediately. */
     private final Set<String> monitoredTables = new TreeSet<>();
@@ -45,8 +45,8 @@ public final class NftablesFirewall {
 
     NftablesFirewall(ProcessRunner runner) {
         this.runner = runner;
-        flushGuard = new NftablesFlushGuard(runner);
-        monitor = new MonitorProcess(runner, "nft monitor", line -> {
+        flushGuard = new NftablesFlushProtection(runner);
+        monitor = new SystemEventMonitor(runner, "nft monitor", line -> {
             changeCount.incrementAndGet();
             listener.run();
         });

@@ -1,8 +1,8 @@
 package io.wgfabric.agent.metrics;
 
 import io.wgfabric.agent.paths.PeerPath;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.netmap.Netmap;
@@ -31,14 +31,14 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
         reports = List.copyOf(reports);
     }
 
-    public static PeerStats of(Netmap netmap, Map<NodeId, PeerPath> paths, ActualNetwork actual, Instant now) {
+    public static PeerStats of(Netmap netmap, Map<NodeId, PeerPath> paths, ObservedWireGuardState actual, Instant now) {
         List<TunnelReport> reports = new ArrayList<>();
         for (Netmap.Member member : netmap.members()) {
             PeerPath path = paths.get(member.id());
             if (path instanceof PeerPath.Relayed relayed) {
                 reports.add(TunnelReport.relayed(member.id(), relayed.via()));
             } else if (path != null) {
-                Stream<ActualPeer> entries = Stream.of(
+                Stream<ObservedPeer> entries = Stream.of(
                                 actual.main().peers().get(member.keys().main()),
                                 actual.spare().peers().get(member.keys().spare()))
                         .filter(Objects::nonNull);
@@ -51,8 +51,8 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
     }
 
     /** Returns the aggregate statistics without per-peer reports. */
-    static PeerStats of(ActualNetwork actual, Instant now) {
-        List<ActualPeer> peers = Stream.of(actual.main(), actual.spare())
+    static PeerStats of(ObservedWireGuardState actual, Instant now) {
+        List<ObservedPeer> peers = Stream.of(actual.main(), actual.spare())
                 .flatMap(slot -> slot.peers().values().stream())
                 .toList();
         LongSummaryStatistics ages = handshakeAges(peers.stream(), now);
@@ -63,14 +63,14 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
         var traffic = new TrafficStats(
                 ages.getCount() == 0 ? null : ages.getMin(),
                 liveAges.getCount() == 0 ? null : liveAges.getMax(),
-                peers.stream().mapToLong(ActualPeer::receivedBytes).sum(),
-                peers.stream().mapToLong(ActualPeer::sentBytes).sum());
+                peers.stream().mapToLong(ObservedPeer::receivedBytes).sum(),
+                peers.stream().mapToLong(ObservedPeer::sentBytes).sum());
         return new PeerStats((int) live, traffic, List.of());
     }
 
     /** Summarizes the ages of the last handshakes in seconds. A handshake in the future has age 0. */
-    private static LongSummaryStatistics handshakeAges(Stream<ActualPeer> peers, Instant now) {
-        return peers.map(ActualPeer::lastHandshake)
+    private static LongSummaryStatistics handshakeAges(Stream<ObservedPeer> peers, Instant now) {
+        return peers.map(ObservedPeer::lastHandshake)
                 .filter(Objects::nonNull)
                 .mapToLong(handshake ->
                         Math.max(0, Duration.between(handshake, now).toSeconds()))

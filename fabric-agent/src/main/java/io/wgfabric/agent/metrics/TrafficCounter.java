@@ -1,7 +1,7 @@
 package io.wgfabric.agent.metrics;
 
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.net.PublicKey;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,7 +30,7 @@ public final class TrafficCounter {
     private ByteTotals totals = ByteTotals.NONE;
 
     /** Adds the bytes transferred since the last call and returns the totals. The first call sets the baseline. */
-    public ByteTotals update(ActualNetwork actual) {
+    public ByteTotals update(ObservedWireGuardState actual) {
         Map<PublicKey, ByteTotals> current = new HashMap<>();
         actual.main().peers().forEach((key, peer) -> current.put(key, of(peer)));
         actual.spare().peers().forEach((key, peer) -> current.put(key, of(peer)));
@@ -43,7 +43,7 @@ public final class TrafficCounter {
         return totals;
     }
 
-    private static ByteTotals of(ActualPeer peer) {
+    private static ByteTotals of(ObservedPeer peer) {
         return new ByteTotals(peer.receivedBytes(), peer.sentBytes());
     }
 }

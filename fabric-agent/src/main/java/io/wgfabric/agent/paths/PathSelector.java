@@ -1,6 +1,6 @@
 package io.wgfabric.agent.paths;
 
-import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -77,7 +77,11 @@ public final class PathSelector {
      * @param wallClock the current time on the clock used for the handshake times in {@code actual}
      */
     public Map<NodeId, PeerPath> select(
-            Netmap netmap, Member self, ActualNetwork actual, Function<NodeId, PingResult> pings, Instant wallClock) {
+            Netmap netmap,
+            Member self,
+            ObservedWireGuardState actual,
+            Function<NodeId, PingResult> pings,
+            Instant wallClock) {
         states.keySet().retainAll(netmap.agents().stream().map(Member::id).collect(Collectors.toSet()));
         selected = new LinkedHashMap<>();
         unconnected.clear();
@@ -97,7 +101,7 @@ public final class PathSelector {
             Netmap netmap,
             Netmap subset,
             Member self,
-            ActualNetwork actual,
+            ObservedWireGuardState actual,
             Function<NodeId, PingResult> pings,
             Instant wallClock) {
         PeerPathEvaluation evaluation = new PeerPathEvaluation(states, netmap, subset, self, actual, pings, wallClock);

@@ -10,8 +10,8 @@ import static io.wgfabric.agent.paths.PathSelector.SWITCH_GRACE;
 import static io.wgfabric.agent.paths.PathSelector.initiates;
 import static io.wgfabric.agent.paths.PathSelector.isDirectlyReachable;
 
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -63,7 +63,7 @@ final class PeerPathEvaluation {
 
     private final Map<NodeId, PeerPathState> previousStates;
     private final Member self;
-    private final ActualNetwork actual;
+    private final ObservedWireGuardState actual;
     private final Function<NodeId, PingResult> pings;
     private final Instant now;
     private final RelaySelector relays;
@@ -86,7 +86,7 @@ final class PeerPathEvaluation {
             Netmap netmap,
             Netmap subset,
             Member self,
-            ActualNetwork actual,
+            ObservedWireGuardState actual,
             Function<NodeId, PingResult> pings,
             Instant now) {
         this.previousStates = previousStates;
@@ -137,7 +137,8 @@ final class PeerPathEvaluation {
         long received = 0;
         long sent = 0;
         for (InterfaceSlot slot : InterfaceSlot.values()) {
-            ActualPeer entry = actual.slot(slot == InterfaceSlot.MAIN ? ActualNetwork.MAIN : ActualNetwork.SPARE)
+            ObservedPeer entry = actual.slot(
+                            slot == InterfaceSlot.MAIN ? ObservedWireGuardState.MAIN : ObservedWireGuardState.SPARE)
                     .peers()
                     .get(peer.keys().key(slot));
             if (entry != null) {
@@ -161,7 +162,7 @@ final class PeerPathEvaluation {
 
     /** Returns whether WireGuard's allowed IPs currently route a peer's packets to the given next hop. */
     private boolean routesVia(Member nextHop, Member peer) {
-        ActualPeer entry = actual.main().peers().get(nextHop.keys().main());
+        ObservedPeer entry = actual.main().peers().get(nextHop.keys().main());
         return entry != null
                 && peer.addresses().stream()
                         .anyMatch(address -> entry.allowedIps().stream()

@@ -35,7 +35,7 @@ public final class PingProber implements AutoCloseable {
     private static final Duration MAX_INITIAL_TIMEOUT = Duration.ofMillis(800);
 
     /** The number of pings sent to an unexpectedly silent node, and the time of the last one. */
-    private record SuspectProbe(long nanos, int attempts) {}
+    private record SilentPeerPings(long nanos, int attempts) {}
 
     /** The number of ping threads, which limits how many pings can time out without delaying the others. */
     private static final int THREADS = 8;
@@ -44,7 +44,7 @@ public final class PingProber implements AutoCloseable {
     private static final int QUEUE_CAPACITY = 64;
 
     private final Map<NodeId, PingResult> results = new ConcurrentHashMap<>();
-    private final Map<NodeId, SuspectProbe> suspects = new ConcurrentHashMap<>();
+    private final Map<NodeId, SilentPeerPings> suspects = new ConcurrentHashMap<>();
     private final Set<NodeId> inFlight = ConcurrentHashMap.newKeySet();
     private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
             THREADS, THREADS, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(QUEUE_CAPACITY), task -> {
@@ -72,12 +72,12 @@ public final class PingProber implements AutoCloseable {
     public synchronized void probe(Netmap netmap, Set<NodeId> monitored, Set<NodeId> suspected) {
         long now = System.nanoTime();
         for (NodeId node : suspected) {
-            SuspectProbe previous = suspects.get(node);
+            SilentPeerPings previous = suspects.get(node);
             // Do not count pings from an earlier period of suspicion.
             int attempts =
                     previous == null || now - previous.nanos() > PROBE_INTERVAL.toNanos() ? 0 : previous.attempts();
             if (probe(netmap, node, suspectTimeout(attempts, result(node).roundTrip()))) {
-                suspects.put(node, new SuspectProbe(now, attempts + 1));
+                suspects.put(node, new SilentPeerPings(now, attempts + 1));
             }
         }
         if (now - lastProbeNanos < PROBE_INTERVAL.toNanos()) {

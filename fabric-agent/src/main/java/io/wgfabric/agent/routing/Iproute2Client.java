@@ -2,9 +2,9 @@ package io.wgfabric.agent.routing;
 
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.ProcessRunner;
-import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.IpRoute;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import java.nio.charset.StandardCharsets;
@@ -137,13 +137,13 @@ public final class Iproute2Client {
     }
 
     /** Sets an interface's addresses and MTU with one {@code ip} call, and returns whether all succeeded. */
-    public boolean applyBatch(String name, List<NetworkChange.LinkChange> settings) {
+    public boolean applyBatch(String name, List<WireGuardChange.LinkChange> settings) {
         StringBuilder batch = new StringBuilder(256);
-        for (NetworkChange.LinkChange setting : settings) {
-            if (setting instanceof NetworkChange.AddAddress add) {
+        for (WireGuardChange.LinkChange setting : settings) {
+            if (setting instanceof WireGuardChange.AddAddress add) {
                 batch.append(addAddressCommand(name, add.address()));
             } else {
-                batch.append(setMtuCommand(name, ((NetworkChange.SetMtu) setting).mtu()));
+                batch.append(setMtuCommand(name, ((WireGuardChange.SetMtu) setting).mtu()));
             }
         }
         return runBatch(batch.toString()).isSuccess();
@@ -200,7 +200,7 @@ public final class Iproute2Client {
     }
 
     /** Applies route changes in order. {@code names} holds the names of the main and spare interfaces. */
-    public void changeRoutes(List<String> names, List<NetworkChange.RouteChange> changes) {
+    public void changeRoutes(List<String> names, List<WireGuardChange.RouteChange> changes) {
         StringBuilder batch = new StringBuilder(64 * changes.size());
         changes.forEach(change ->
                 batch.append(routeCommand(change, names.get(change.slot()))).append('\n'));
@@ -209,10 +209,10 @@ public final class Iproute2Client {
         }
         // The batch stopped at a failed change. Repeat the changes one by one to identify it. Removing a missing route
         // is not an error.
-        for (NetworkChange.RouteChange change : changes) {
+        for (WireGuardChange.RouteChange change : changes) {
             String command = routeCommand(change, names.get(change.slot()));
             ProcessRunner.Result result = runBatch(command + "\n");
-            boolean alreadyRemoved = change instanceof NetworkChange.RemoveRoute
+            boolean alreadyRemoved = change instanceof WireGuardChange.RemoveRoute
                     && (result.stderr().contains("No such process")
                             || result.stderr().contains("table does not exist"));
             if (!alreadyRemoved) {
@@ -225,11 +225,11 @@ public final class Iproute2Client {
      * Returns the {@code ip} command for a route change. The metrics let both interfaces have a route to the same
      * destination, with the spare taking precedence, and avoid replacing other programs' routes.
      */
-    private static String routeCommand(NetworkChange.RouteChange change, String name) {
+    private static String routeCommand(WireGuardChange.RouteChange change, String name) {
         String table = " table " + table(change.destination().length() == 0);
-        if (change instanceof NetworkChange.PutRoute put) {
+        if (change instanceof WireGuardChange.PutRoute put) {
             String source = put.source() == null ? "" : " src " + put.source();
-            int metric = put.slot() == ActualNetwork.MAIN ? MAIN_METRIC : SPARE_METRIC;
+            int metric = put.slot() == ObservedWireGuardState.MAIN ? MAIN_METRIC : SPARE_METRIC;
             return "route replace " + put.destination() + " dev " + name + source + " metric " + metric + table;
         }
         return "route del " + change.destination() + " dev " + name + table;

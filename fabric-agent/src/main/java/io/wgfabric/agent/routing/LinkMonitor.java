@@ -1,7 +1,7 @@
 package io.wgfabric.agent.routing;
 
-import io.wgfabric.agent.system.MonitorProcess;
 import io.wgfabric.agent.system.ProcessRunner;
+import io.wgfabric.agent.system.SystemEventMonitor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ public final class LinkMonitor {
     private static final int NETLINK_PORT = 2;
     private static final int NETLINK_GROUPS = 3;
 
-    private final MonitorProcess process;
+    private final SystemEventMonitor process;
     private final List<String> names;
     private final AtomicLong linkChanges = new AtomicLong();
     private final AtomicLong routingChanges = new AtomicLong();
@@ -31,7 +31,7 @@ public final class LinkMonitor {
     private boolean subscribed;
 
     public LinkMonitor(ProcessRunner runner, List<String> names) {
-        process = new MonitorProcess(runner, "ip monitor link address route rule", this::onEvent);
+        process = new SystemEventMonitor(runner, "ip monitor link address route rule", this::onEvent);
         this.names = List.copyOf(names);
     }
 

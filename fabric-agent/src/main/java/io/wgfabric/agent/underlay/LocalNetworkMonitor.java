@@ -1,7 +1,7 @@
 package io.wgfabric.agent.underlay;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
-import io.wgfabric.agent.wireguard.DesiredNetwork;
+import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -78,7 +78,7 @@ public final class LocalNetworkMonitor {
     }
 
     /** Returns the desired network without IPv6 if IPv6 is currently disabled on this host. */
-    public DesiredNetwork restrictToSupported(DesiredNetwork desired) {
+    public DesiredWireGuardState restrictToSupported(DesiredWireGuardState desired) {
         boolean needsIpv6 = !desired.addresses().stream().allMatch(Address::isV4);
         boolean ipv6Disabled = needsIpv6
                 && interfaceName != null

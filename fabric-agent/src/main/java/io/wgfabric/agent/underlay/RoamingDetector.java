@@ -1,7 +1,7 @@
 package io.wgfabric.agent.underlay;
 
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
@@ -48,12 +48,12 @@ public final class RoamingDetector {
      * value. Without them, {@code wireguard-go} 0.0.20220316 (Debian 12) keeps using a removed address for about 15 s
      * and sends nothing.
      */
-    public static List<NetworkChange> resetEndpoints(ActualNetwork actual) {
-        return Stream.of(ActualNetwork.MAIN, ActualNetwork.SPARE)
+    public static List<WireGuardChange> resetEndpoints(ObservedWireGuardState actual) {
+        return Stream.of(ObservedWireGuardState.MAIN, ObservedWireGuardState.SPARE)
                 .flatMap(slot -> actual.slot(slot).peers().entrySet().stream()
                         .flatMap(peer -> Stream.ofNullable(peer.getValue().endpoint())
-                                .<NetworkChange>map(
-                                        endpoint -> new NetworkChange.SetEndpoint(slot, peer.getKey(), endpoint))))
+                                .<WireGuardChange>map(
+                                        endpoint -> new WireGuardChange.SetEndpoint(slot, peer.getKey(), endpoint))))
                 .toList();
     }
 

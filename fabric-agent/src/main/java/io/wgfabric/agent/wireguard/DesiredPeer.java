@@ -38,11 +38,11 @@ public record DesiredPeer(
 
     public DesiredPeer {
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
-        if (slot != ActualNetwork.MAIN && slot != ActualNetwork.SPARE) {
+        if (slot != ObservedWireGuardState.MAIN && slot != ObservedWireGuardState.SPARE) {
             throw new IllegalArgumentException(
                     "interface slot must be 0 or 1 (the main or the spare WireGuard interface), got " + slot);
         }
-        if (slot == ActualNetwork.SPARE && spareKey == null) {
+        if (slot == ObservedWireGuardState.SPARE && spareKey == null) {
             throw new IllegalArgumentException("node " + nodeId
                     + " has no key for the spare interface, which is used during WireGuard key rotation");
         }
@@ -101,14 +101,14 @@ public record DesiredPeer(
     }
 
     @Nullable PresharedKey psk(int slotIndex) {
-        return slotIndex == ActualNetwork.MAIN ? mainPsk : sparePsk;
+        return slotIndex == ObservedWireGuardState.MAIN ? mainPsk : sparePsk;
     }
 
     @Nullable PublicKey key(int slotIndex) {
-        return slotIndex == ActualNetwork.MAIN ? mainKey : spareKey;
+        return slotIndex == ObservedWireGuardState.MAIN ? mainKey : spareKey;
     }
 
     @Nullable Endpoint endpoint(int slotIndex) {
-        return slotIndex == ActualNetwork.MAIN ? mainEndpoint : spareEndpoint;
+        return slotIndex == ObservedWireGuardState.MAIN ? mainEndpoint : spareEndpoint;
     }
 }

@@ -35,17 +35,17 @@ public final class HandshakePacer {
     private static final List<Duration> RETRY_DELAYS =
             List.of(Duration.ofMillis(400), Duration.ofMillis(900), Duration.ofMillis(1800));
 
-    private record PeerSlot(int slot, PublicKey key) {
-        static PeerSlot of(DesiredPeer peer) {
-            return new PeerSlot(peer.slot(), Objects.requireNonNull(peer.key(peer.slot())));
+    private record PeerOnInterface(int slot, PublicKey key) {
+        static PeerOnInterface of(DesiredPeer peer) {
+            return new PeerOnInterface(peer.slot(), Objects.requireNonNull(peer.key(peer.slot())));
         }
     }
 
     private record Attempt(int number, Instant startedAt) {}
 
     private final String selfId;
-    private Map<PeerSlot, Attempt> attempts = new HashMap<>();
-    private Map<PeerSlot, Instant> startTimes = new HashMap<>();
+    private Map<PeerOnInterface, Attempt> attempts = new HashMap<>();
+    private Map<PeerOnInterface, Instant> startTimes = new HashMap<>();
     private boolean hasQueued;
 
     public HandshakePacer(String selfId) {
@@ -53,12 +53,12 @@ public final class HandshakePacer {
     }
 
     /** Returns the desired network with keepalives disabled for peers whose first handshake must still wait. */
-    public DesiredNetwork pace(DesiredNetwork desired, ActualNetwork actual, Instant now) {
-        Map<PeerSlot, Instant> nextStartTimes = new HashMap<>();
+    public DesiredWireGuardState pace(DesiredWireGuardState desired, ObservedWireGuardState actual, Instant now) {
+        Map<PeerOnInterface, Instant> nextStartTimes = new HashMap<>();
         List<DesiredPeer> candidates = new ArrayList<>();
         int pending = 0;
         for (DesiredPeer peer : desired.peers()) {
-            PeerSlot peerSlot = PeerSlot.of(peer);
+            PeerOnInterface peerSlot = PeerOnInterface.of(peer);
             if (!isPaced(peer) || hasHandshake(peerSlot, actual)) {
                 continue;
             }
@@ -73,7 +73,7 @@ public final class HandshakePacer {
         candidates.sort(Comparator.comparing((DesiredPeer peer) -> peer.nodeId().compareTo(selfId) < 0)
                 .thenComparing(DesiredPeer::nodeId));
         int capacity = Math.max(0, Math.min(MAX_CONCURRENT - pending, candidates.size()));
-        candidates.subList(0, capacity).forEach(peer -> nextStartTimes.put(PeerSlot.of(peer), now));
+        candidates.subList(0, capacity).forEach(peer -> nextStartTimes.put(PeerOnInterface.of(peer), now));
         startTimes = nextStartTimes;
         Set<DesiredPeer> deferred = Set.copyOf(candidates.subList(capacity, candidates.size()));
         hasQueued = !deferred.isEmpty();
@@ -93,8 +93,8 @@ public final class HandshakePacer {
                 && peer.endpoint(peer.slot()) != null;
     }
 
-    private static boolean hasHandshake(PeerSlot peerSlot, ActualNetwork actual) {
-        ActualPeer entry = actual.slot(peerSlot.slot()).peers().get(peerSlot.key());
+    private static boolean hasHandshake(PeerOnInterface peerSlot, ObservedWireGuardState actual) {
+        ObservedPeer entry = actual.slot(peerSlot.slot()).peers().get(peerSlot.key());
         return entry != null && entry.lastHandshake() != null;
     }
 
@@ -105,12 +105,15 @@ public final class HandshakePacer {
      * @param reader re-reads the interfaces, because a handshake may have completed in the meantime, and removing that
      *     peer would destroy a session that the remote end already uses
      */
-    public List<NetworkChange> retry(
-            DesiredNetwork desired, ActualNetwork actual, Supplier<ActualNetwork> reader, Instant now) {
+    public List<WireGuardChange> retry(
+            DesiredWireGuardState desired,
+            ObservedWireGuardState actual,
+            Supplier<ObservedWireGuardState> reader,
+            Instant now) {
         List<DesiredPeer> due = new ArrayList<>();
-        Map<PeerSlot, Attempt> nextAttempts = new HashMap<>();
+        Map<PeerOnInterface, Attempt> nextAttempts = new HashMap<>();
         for (DesiredPeer peer : desired.peers()) {
-            PeerSlot peerSlot = PeerSlot.of(peer);
+            PeerOnInterface peerSlot = PeerOnInterface.of(peer);
             if (!isPaced(peer) || !isAwaitingHandshake(peerSlot, actual)) {
                 continue;
             }
@@ -126,23 +129,23 @@ public final class HandshakePacer {
         return due.isEmpty() ? List.of() : recreatePeers(due, reader.get());
     }
 
-    private static List<NetworkChange> recreatePeers(List<DesiredPeer> due, ActualNetwork actual) {
-        List<NetworkChange> changes = new ArrayList<>();
+    private static List<WireGuardChange> recreatePeers(List<DesiredPeer> due, ObservedWireGuardState actual) {
+        List<WireGuardChange> changes = new ArrayList<>();
         for (DesiredPeer peer : due) {
             int slot = peer.slot();
             PublicKey key = Objects.requireNonNull(peer.key(slot));
-            if (isAwaitingHandshake(new PeerSlot(slot, key), actual)) {
-                changes.add(new NetworkChange.RemovePeer(slot, key));
+            if (isAwaitingHandshake(new PeerOnInterface(slot, key), actual)) {
+                changes.add(new WireGuardChange.RemovePeer(slot, key));
                 PresharedKey psk = Objects.requireNonNull(peer.psk(slot));
                 var config = new PeerConfig(key, peer.allowedIps(), peer.endpoint(slot), peer.keepaliveSeconds(), psk);
-                changes.add(new NetworkChange.AddPeer(slot, config));
+                changes.add(new WireGuardChange.AddPeer(slot, config));
             }
         }
         return changes;
     }
 
-    private static boolean isAwaitingHandshake(PeerSlot peerSlot, ActualNetwork actual) {
-        ActualPeer entry = actual.slot(peerSlot.slot()).peers().get(peerSlot.key());
+    private static boolean isAwaitingHandshake(PeerOnInterface peerSlot, ObservedWireGuardState actual) {
+        ObservedPeer entry = actual.slot(peerSlot.slot()).peers().get(peerSlot.key());
         return entry != null && entry.lastHandshake() == null;
     }
 

@@ -22,9 +22,9 @@ final class InterfaceDiff {
     static final int HANDSHAKE_KEEPALIVE_SECONDS = 25;
 
     private final int slot;
-    private final DesiredNetwork desired;
-    private final InterfaceKey key;
-    private final ActualInterface actual;
+    private final DesiredWireGuardState desired;
+    private final InterfaceKeyAndPort key;
+    private final ObservedInterface actual;
     private final Instant now;
     private final boolean rekeys;
     private final boolean stillInUse;
@@ -33,9 +33,9 @@ final class InterfaceDiff {
 
     InterfaceDiff(
             int slot,
-            DesiredNetwork desired,
-            InterfaceKey key,
-            ActualInterface actual,
+            DesiredWireGuardState desired,
+            InterfaceKeyAndPort key,
+            ObservedInterface actual,
             PeerInterfaceAssignment assignment,
             Instant now) {
         this.slot = slot;
@@ -61,7 +61,7 @@ final class InterfaceDiff {
      */
     private @Nullable PresharedKey selectPsk(DesiredPeer peer, PublicKey peerKey, PeerInterfaceAssignment assignment) {
         PresharedKey desiredPsk = peer.psk(slot);
-        ActualPeer entry = rekeys ? null : actual.peers().get(peerKey);
+        ObservedPeer entry = rekeys ? null : actual.peers().get(peerKey);
         if (entry == null) {
             return desiredPsk;
         }
@@ -90,33 +90,33 @@ final class InterfaceDiff {
      * Adds the changes that create and configure the network interface itself, as opposed to its peers. The port is
      * bound last, when a failure is reported immediately, but before any peer can be contacted.
      */
-    void setUpLink(List<NetworkChange> changes) {
+    void setUpLink(List<WireGuardChange> changes) {
         if (!actual.exists()) {
-            changes.add(new NetworkChange.CreateInterface(slot));
+            changes.add(new WireGuardChange.CreateInterface(slot));
         }
         for (Address address : desired.addresses()) {
             if (!actual.addresses().contains(address)) {
-                changes.add(new NetworkChange.AddAddress(slot, address));
+                changes.add(new WireGuardChange.AddAddress(slot, address));
             }
         }
         if (actual.mtu() != desired.mtu()) {
-            changes.add(new NetworkChange.SetMtu(slot, desired.mtu()));
+            changes.add(new WireGuardChange.SetMtu(slot, desired.mtu()));
         }
         if (!actual.up()) {
-            changes.add(new NetworkChange.BringUp(slot));
+            changes.add(new WireGuardChange.BringUp(slot));
         }
         if (actual.listenPort() != key.listenPort()) {
-            changes.add(new NetworkChange.SetListenPort(slot, key.listenPort()));
+            changes.add(new WireGuardChange.SetListenPort(slot, key.listenPort()));
         }
     }
 
-    void setInitialKey(List<NetworkChange> changes) {
+    void setInitialKey(List<WireGuardChange> changes) {
         if (actual.publicKey() == null) {
             changes.add(setPrivateKey());
         }
     }
 
-    void addPeers(List<NetworkChange> changes) {
+    void addPeers(List<WireGuardChange> changes) {
         if (rekeys) {
             return;
         }
@@ -126,19 +126,19 @@ final class InterfaceDiff {
             if (actual.peers().containsKey(peerKey)) {
                 addAllowedIps(config, owners, changes);
             } else {
-                changes.add(new NetworkChange.AddPeer(slot, config));
+                changes.add(new WireGuardChange.AddPeer(slot, config));
                 config.allowedIps().forEach(prefix -> owners.put(prefix, peerKey));
             }
         });
         desiredPeers.forEach((peerKey, config) -> {
-            ActualPeer peer = actual.peers().get(peerKey);
+            ObservedPeer peer = actual.peers().get(peerKey);
             if (peer != null) {
                 updatePeer(config, peer, owners, changes);
             }
         });
     }
 
-    private void addAllowedIps(PeerConfig config, Map<Prefix, PublicKey> owners, List<NetworkChange> changes) {
+    private void addAllowedIps(PeerConfig config, Map<Prefix, PublicKey> owners, List<WireGuardChange> changes) {
         Set<Prefix> missing = new TreeSet<>();
         for (Prefix prefix : config.allowedIps()) {
             if (!Objects.equals(config.key(), owners.put(prefix, config.key()))) {
@@ -146,44 +146,44 @@ final class InterfaceDiff {
             }
         }
         if (!missing.isEmpty()) {
-            changes.add(new NetworkChange.AddAllowedIps(slot, config.key(), missing, config.allowedIps()));
+            changes.add(new WireGuardChange.AddAllowedIps(slot, config.key(), missing, config.allowedIps()));
         }
     }
 
     private void updatePeer(
-            PeerConfig config, ActualPeer peer, Map<Prefix, PublicKey> owners, List<NetworkChange> changes) {
+            PeerConfig config, ObservedPeer peer, Map<Prefix, PublicKey> owners, List<WireGuardChange> changes) {
         boolean hasExtraPrefixes = peer.allowedIps().stream()
                 .anyMatch(prefix -> Objects.equals(config.key(), owners.get(prefix))
                         && !config.allowedIps().contains(prefix));
         if (hasExtraPrefixes) {
-            changes.add(new NetworkChange.ReplaceAllowedIps(slot, config.key(), config.allowedIps()));
+            changes.add(new WireGuardChange.ReplaceAllowedIps(slot, config.key(), config.allowedIps()));
         }
         if (!config.presharedKey().equals(peer.presharedKey())) {
-            changes.add(new NetworkChange.SetPresharedKey(slot, config.key(), config.presharedKey()));
+            changes.add(new WireGuardChange.SetPresharedKey(slot, config.key(), config.presharedKey()));
         }
         // Keep the endpoint of a live session, because WireGuard tracks the peer as it roams.
         Endpoint endpoint = config.endpoint();
         if (endpoint != null && !endpoint.equals(peer.endpoint()) && !peer.isLive(now)) {
-            changes.add(new NetworkChange.SetEndpoint(slot, config.key(), endpoint));
+            changes.add(new WireGuardChange.SetEndpoint(slot, config.key(), endpoint));
         }
         if (config.keepaliveSeconds() != peer.keepaliveSeconds()) {
-            changes.add(new NetworkChange.SetKeepalive(slot, config.key(), config.keepaliveSeconds()));
+            changes.add(new WireGuardChange.SetKeepalive(slot, config.key(), config.keepaliveSeconds()));
         }
     }
 
-    void rotateKey(List<NetworkChange> changes) {
+    void rotateKey(List<WireGuardChange> changes) {
         if (rekeys && actual.publicKey() != null) {
             changes.add(setPrivateKey());
         }
     }
 
-    private NetworkChange setPrivateKey() {
-        return new NetworkChange.SetPrivateKey(
+    private WireGuardChange setPrivateKey() {
+        return new WireGuardChange.SetPrivateKey(
                 slot, key.privateKey(), key.listenPort(), List.copyOf(desiredPeers.values()));
     }
 
     /** Removes WireGuard peers whose allowed IPs no longer belong to any node. */
-    void removeUnknownPeers(List<NetworkChange> changes) {
+    void removeUnknownPeers(List<WireGuardChange> changes) {
         Set<Prefix> memberPrefixes = new HashSet<>();
         desired.peers().forEach(peer -> memberPrefixes.addAll(peer.allowedIps()));
         actual.peers().forEach((peerKey, peer) -> {
@@ -191,26 +191,26 @@ final class InterfaceDiff {
                     && !peer.allowedIps().isEmpty()
                     && Collections.disjoint(peer.allowedIps(), memberPrefixes)) {
                 unknownPeers.add(peerKey);
-                changes.add(new NetworkChange.RemovePeer(slot, peerKey));
+                changes.add(new WireGuardChange.RemovePeer(slot, peerKey));
             }
         });
     }
 
-    void removeStalePeers(List<NetworkChange> changes) {
+    void removeStalePeers(List<WireGuardChange> changes) {
         if (rekeys) {
             return;
         }
         for (PublicKey peerKey : actual.peers().keySet()) {
             if (!desiredPeers.containsKey(peerKey) && !unknownPeers.contains(peerKey)) {
-                changes.add(new NetworkChange.RemovePeer(slot, peerKey));
+                changes.add(new WireGuardChange.RemovePeer(slot, peerKey));
             }
         }
     }
 
-    void removeAddresses(List<NetworkChange> changes) {
+    void removeAddresses(List<WireGuardChange> changes) {
         for (Address address : actual.addresses()) {
             if (!desired.addresses().contains(address)) {
-                changes.add(new NetworkChange.RemoveAddress(slot, address));
+                changes.add(new WireGuardChange.RemoveAddress(slot, address));
             }
         }
     }

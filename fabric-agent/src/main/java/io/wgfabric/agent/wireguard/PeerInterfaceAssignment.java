@@ -1,7 +1,7 @@
 package io.wgfabric.agent.wireguard;
 
-import static io.wgfabric.agent.wireguard.ActualNetwork.MAIN;
-import static io.wgfabric.agent.wireguard.ActualNetwork.SPARE;
+import static io.wgfabric.agent.wireguard.ObservedWireGuardState.MAIN;
+import static io.wgfabric.agent.wireguard.ObservedWireGuardState.SPARE;
 
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -23,21 +23,21 @@ import org.jspecify.annotations.Nullable;
  * known is pending on either slot.
  */
 final class PeerInterfaceAssignment {
-    private final DesiredNetwork desired;
-    private final ActualNetwork actual;
+    private final DesiredWireGuardState desired;
+    private final ObservedWireGuardState actual;
     private final Instant now;
     private final Map<Prefix, PublicKey> spareOwners = new HashMap<>();
     private final Set<Prefix> sparePrefixes = new TreeSet<>();
     private final boolean[] stillInUse = new boolean[2];
     private final Set<String> pendingPeers = new TreeSet<>();
 
-    private PeerInterfaceAssignment(DesiredNetwork desired, ActualNetwork actual, Instant now) {
+    private PeerInterfaceAssignment(DesiredWireGuardState desired, ObservedWireGuardState actual, Instant now) {
         this.desired = desired;
         this.actual = actual;
         this.now = now;
     }
 
-    static PeerInterfaceAssignment decide(DesiredNetwork desired, ActualNetwork actual, Instant now) {
+    static PeerInterfaceAssignment decide(DesiredWireGuardState desired, ObservedWireGuardState actual, Instant now) {
         PeerInterfaceAssignment assignment = new PeerInterfaceAssignment(desired, actual, now);
         actual.spare()
                 .peers()
@@ -73,26 +73,26 @@ final class PeerInterfaceAssignment {
 
     /** Returns whether the interface's key is missing or differs from the desired key. */
     boolean needsRekey(int slot) {
-        InterfaceKey key = desired.slot(slot);
+        InterfaceKeyAndPort key = desired.slot(slot);
         PublicKey installed = actual.slot(slot).publicKey();
         return key != null && !Objects.equals(key.privateKey().publicKey(), installed);
     }
 
     /** Returns whether the interface's key is replaced even if peers still use the old one. */
     private boolean isRekeyForced(int slot) {
-        InterfaceKey key = desired.slot(slot);
+        InterfaceKeyAndPort key = desired.slot(slot);
         return key != null && key.force() && needsRekey(slot);
     }
 
     private boolean hasLiveSession(@Nullable PublicKey key, int slot) {
-        ActualPeer entry = key == null ? null : actual.slot(slot).peers().get(key);
+        ObservedPeer entry = key == null ? null : actual.slot(slot).peers().get(key);
         return entry != null && entry.isLive(now);
     }
 
     /** Returns whether the peer's PSK on the given interface is known, or its existing entry can be kept. */
     private boolean isConfigurable(DesiredPeer peer, int slot) {
         PublicKey key = peer.key(slot);
-        ActualPeer entry = key == null ? null : actual.slot(slot).peers().get(key);
+        ObservedPeer entry = key == null ? null : actual.slot(slot).peers().get(key);
         return peer.psk(slot) != null
                 || (entry != null && (needsRekey(slot) || !entry.presharedKey().isNone()));
     }

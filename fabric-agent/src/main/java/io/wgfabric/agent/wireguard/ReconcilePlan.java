@@ -11,7 +11,7 @@ import java.util.TreeSet;
  * @param changes may be applied partially; the next pass plans the remainder
  * @param pendingPeers the IDs of the nodes that await a handshake on the interface that they should use
  */
-public record ReconcilePlan(List<NetworkChange> changes, Set<String> pendingPeers) {
+public record ReconcilePlan(List<WireGuardChange> changes, Set<String> pendingPeers) {
 
     public ReconcilePlan {
         changes = List.copyOf(changes);
@@ -25,6 +25,6 @@ public record ReconcilePlan(List<NetworkChange> changes, Set<String> pendingPeer
 
     /** Returns whether applying this plan reaches the desired state without another reconcile pass. */
     public boolean convergesWhenApplied() {
-        return pendingPeers.isEmpty() && changes.stream().allMatch(NetworkChange.PeerChange.class::isInstance);
+        return pendingPeers.isEmpty() && changes.stream().allMatch(WireGuardChange.PeerChange.class::isInstance);
     }
 }

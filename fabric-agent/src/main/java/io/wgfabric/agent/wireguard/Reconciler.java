@@ -1,7 +1,7 @@
 package io.wgfabric.agent.wireguard;
 
-import static io.wgfabric.agent.wireguard.ActualNetwork.MAIN;
-import static io.wgfabric.agent.wireguard.ActualNetwork.SPARE;
+import static io.wgfabric.agent.wireguard.ObservedWireGuardState.MAIN;
+import static io.wgfabric.agent.wireguard.ObservedWireGuardState.SPARE;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -37,15 +37,15 @@ public final class Reconciler {
      *
      * @param now the current time on the wall clock that produced the handshake times in {@code actual}
      */
-    public static ReconcilePlan reconcile(DesiredNetwork desired, ActualNetwork actual, Instant now) {
+    public static ReconcilePlan reconcile(DesiredWireGuardState desired, ObservedWireGuardState actual, Instant now) {
         PeerInterfaceAssignment assignment = PeerInterfaceAssignment.decide(desired, actual, now);
         List<InterfaceDiff> diffs = new ArrayList<>();
         diffs.add(new InterfaceDiff(MAIN, desired, desired.main(), actual.main(), assignment, now));
-        InterfaceKey spare = desired.spare();
+        InterfaceKeyAndPort spare = desired.spare();
         if (spare != null) {
             diffs.add(new InterfaceDiff(SPARE, desired, spare, actual.spare(), assignment, now));
         }
-        List<NetworkChange> changes = new ArrayList<>();
+        List<WireGuardChange> changes = new ArrayList<>();
         diffs.forEach(diff -> diff.removeUnknownPeers(changes));
         diffs.forEach(diff -> diff.setUpLink(changes));
         diffs.forEach(diff -> diff.setInitialKey(changes));
@@ -67,27 +67,27 @@ public final class Reconciler {
      * session alive. A node that has left the cluster is removed immediately.
      */
     private static void retireSpare(
-            DesiredNetwork desired,
-            ActualInterface spare,
+            DesiredWireGuardState desired,
+            ObservedInterface spare,
             PeerInterfaceAssignment assignment,
             Instant now,
-            List<NetworkChange> changes) {
+            List<WireGuardChange> changes) {
         Set<Prefix> memberPrefixes = new TreeSet<>();
         desired.peers().forEach(peer -> memberPrefixes.addAll(peer.allowedIps()));
         boolean inUse = assignment.isStillInUse(SPARE);
-        for (Map.Entry<PublicKey, ActualPeer> peer : spare.peers().entrySet()) {
+        for (Map.Entry<PublicKey, ObservedPeer> peer : spare.peers().entrySet()) {
             if (Collections.disjoint(peer.getValue().allowedIps(), memberPrefixes)) {
-                changes.add(new NetworkChange.RemovePeer(SPARE, peer.getKey()));
+                changes.add(new WireGuardChange.RemovePeer(SPARE, peer.getKey()));
                 continue;
             }
             inUse |= peer.getValue().isLive(now);
             boolean idle = Collections.disjoint(peer.getValue().allowedIps(), assignment.sparePrefixes());
             if (idle && peer.getValue().keepaliveSeconds() > 0) {
-                changes.add(new NetworkChange.SetKeepalive(SPARE, peer.getKey(), 0));
+                changes.add(new WireGuardChange.SetKeepalive(SPARE, peer.getKey(), 0));
             }
         }
         if (!inUse) {
-            changes.add(new NetworkChange.DeleteInterface(SPARE));
+            changes.add(new WireGuardChange.DeleteInterface(SPARE));
         }
     }
 
@@ -96,14 +96,14 @@ public final class Reconciler {
      * specific route moves a peer to the spare interface, and removing it moves the peer back.
      */
     private static void putRoutes(
-            DesiredNetwork desired,
-            ActualNetwork actual,
+            DesiredWireGuardState desired,
+            ObservedWireGuardState actual,
             PeerInterfaceAssignment assignment,
-            List<NetworkChange> changes) {
+            List<WireGuardChange> changes) {
         Map<Prefix, IpRoute> desiredRoutes = poolRoutes(desired);
         desiredRoutes.forEach((prefix, route) -> {
             if (!Objects.equals(route, actual.main().routes().get(prefix))) {
-                changes.add(new NetworkChange.PutRoute(MAIN, prefix, route.source()));
+                changes.add(new WireGuardChange.PutRoute(MAIN, prefix, route.source()));
             }
         });
         Map<Prefix, IpRoute> spareRoutes = actual.spare().routes();
@@ -111,26 +111,27 @@ public final class Reconciler {
             Address source = desired.sourceFor(prefix);
             // A spare interface that is being retired only has routes removed.
             if (desired.spare() != null && !Objects.equals(new IpRoute(prefix, source), spareRoutes.get(prefix))) {
-                changes.add(new NetworkChange.PutRoute(SPARE, prefix, source));
+                changes.add(new WireGuardChange.PutRoute(SPARE, prefix, source));
             }
         }
         for (Prefix prefix : spareRoutes.keySet()) {
             if (!assignment.sparePrefixes().contains(prefix)) {
-                changes.add(new NetworkChange.RemoveRoute(SPARE, prefix));
+                changes.add(new WireGuardChange.RemoveRoute(SPARE, prefix));
             }
         }
     }
 
-    private static void removeRoutes(DesiredNetwork desired, ActualInterface main, List<NetworkChange> changes) {
+    private static void removeRoutes(
+            DesiredWireGuardState desired, ObservedInterface main, List<WireGuardChange> changes) {
         Map<Prefix, IpRoute> desiredRoutes = poolRoutes(desired);
         for (Prefix prefix : main.routes().keySet()) {
             if (!desiredRoutes.containsKey(prefix)) {
-                changes.add(new NetworkChange.RemoveRoute(MAIN, prefix));
+                changes.add(new WireGuardChange.RemoveRoute(MAIN, prefix));
             }
         }
     }
 
-    private static Map<Prefix, IpRoute> poolRoutes(DesiredNetwork desired) {
+    private static Map<Prefix, IpRoute> poolRoutes(DesiredWireGuardState desired) {
         Map<Prefix, IpRoute> routes = new TreeMap<>();
         for (Prefix pool : desired.pools()) {
             Address source = desired.sourceFor(pool);

@@ -23,10 +23,10 @@ public interface WireGuardBackend {
      * @throws NetworkConfigException if the system does not respond, or another program owns an interface with this
      *     node's name
      */
-    ActualNetwork read();
+    ObservedWireGuardState read();
 
     /** Returns the interface state with only the given peers, which may be cheaper than {@link #read()}. */
-    default ActualNetwork read(Set<PublicKey> peers) {
+    default ObservedWireGuardState read(Set<PublicKey> peers) {
         return read().filterPeers(peers);
     }
 
@@ -44,7 +44,7 @@ public interface WireGuardBackend {
      * @throws NetworkConfigException if a change fails; earlier changes stay applied and later ones are skipped. If the
      *     listen port is in use, a newly created interface is deleted again.
      */
-    void apply(List<NetworkChange> changes);
+    void apply(List<WireGuardChange> changes);
 
     /**
      * Applies the policy routing configuration to this host; {@link RouteConfig#empty} removes it. Cheap if nothing has

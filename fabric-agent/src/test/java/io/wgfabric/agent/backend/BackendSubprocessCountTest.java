@@ -7,11 +7,11 @@ import io.wgfabric.agent.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.routing.Iproute2Client;
 import io.wgfabric.agent.routing.Iproute2Client.LinkSnapshot;
 import io.wgfabric.agent.routing.Iproute2Client.LinkState;
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.agent.wireguard.IpRoute;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -89,11 +89,11 @@ class BackendSubprocessCountTest {
         Node node = testbed.add("a");
         List.of("b", "c", "d").forEach(testbed::add);
         node.reconcile();
-        ActualNetwork all = node.backend().read();
+        ObservedWireGuardState all = node.backend().read();
         assertEquals(3, all.main().peers().size());
 
         for (PublicKey key : all.main().peers().keySet()) {
-            ActualInterface filtered = node.backend().read(Set.of(key)).main();
+            ObservedInterface filtered = node.backend().read(Set.of(key)).main();
 
             assertEquals(Set.of(key), filtered.peers().keySet());
             assertEquals(all.main().publicKey(), filtered.publicKey());
@@ -101,8 +101,8 @@ class BackendSubprocessCountTest {
         }
     }
 
-    private static List<Set<Prefix>> allowedIps(ActualInterface iface) {
-        return iface.peers().values().stream().map(ActualPeer::allowedIps).toList();
+    private static List<Set<Prefix>> allowedIps(ObservedInterface iface) {
+        return iface.peers().values().stream().map(ObservedPeer::allowedIps).toList();
     }
 
     @Test
@@ -111,19 +111,19 @@ class BackendSubprocessCountTest {
         testbed.add("b");
         node.spare = node.newKey(51821);
         node.reconcile();
-        ActualNetwork before = node.backend().read();
+        ObservedWireGuardState before = node.backend().read();
         assertTrue(before.spare().exists());
         assertEquals(2, before.main().routes().size(), before.main().routes().toString());
         assertEquals(SINGLE_IP_CALL, startedBy(node, node.backend()::read));
         Prefix v4Prefix = Address.parse("100.64.0.77").toPrefix();
         Prefix v6Prefix = Address.parse("fd77:1::77").toPrefix();
-        List<NetworkChange> moves = List.of(
-                new NetworkChange.PutRoute(ActualNetwork.SPARE, v4Prefix, node.v4),
-                new NetworkChange.PutRoute(ActualNetwork.SPARE, v6Prefix, node.v6),
-                new NetworkChange.PutRoute(ActualNetwork.MAIN, v4Prefix, node.v4),
-                new NetworkChange.RemoveRoute(ActualNetwork.MAIN, v4Prefix));
+        List<WireGuardChange> moves = List.of(
+                new WireGuardChange.PutRoute(ObservedWireGuardState.SPARE, v4Prefix, node.v4),
+                new WireGuardChange.PutRoute(ObservedWireGuardState.SPARE, v6Prefix, node.v6),
+                new WireGuardChange.PutRoute(ObservedWireGuardState.MAIN, v4Prefix, node.v4),
+                new WireGuardChange.RemoveRoute(ObservedWireGuardState.MAIN, v4Prefix));
         assertEquals(SINGLE_IP_CALL, startedBy(node, () -> node.backend().apply(moves)));
-        ActualNetwork after = node.backend().read();
+        ObservedWireGuardState after = node.backend().read();
         assertEquals(before.main().routes(), after.main().routes());
         assertEquals(Set.of(v4Prefix, v6Prefix), after.spare().routes().keySet());
         assertEquals(new IpRoute(v6Prefix, node.v6), after.spare().routes().get(v6Prefix));

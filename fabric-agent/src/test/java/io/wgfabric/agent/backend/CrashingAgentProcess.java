@@ -1,10 +1,10 @@
 package io.wgfabric.agent.backend;
 
-import io.wgfabric.agent.wireguard.DesiredNetwork;
-import io.wgfabric.agent.wireguard.KeyRotationTestStage;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.DesiredWireGuardState;
+import io.wgfabric.agent.wireguard.KeyRotationStateFixture;
 import io.wgfabric.agent.wireguard.Reconciler;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.net.Address;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -24,9 +24,9 @@ final class CrashingAgentProcess {
     /** Takes these arguments: interface, namespace, stage, the peer's underlay address, and the number of changes. */
     public static void main(String[] args) {
         WireGuardBackend backend = WireGuardBackendFactory.open(
-                args[0], KeyRotationTestStage.keys(), List.of("ip", "netns", "exec", args[1]));
-        DesiredNetwork desired = KeyRotationTestStage.valueOf(args[2]).nodeState(Address.parse(args[3]));
-        List<NetworkChange> changes =
+                args[0], KeyRotationStateFixture.keys(), List.of("ip", "netns", "exec", args[1]));
+        DesiredWireGuardState desired = KeyRotationStateFixture.valueOf(args[2]).nodeState(Address.parse(args[3]));
+        List<WireGuardChange> changes =
                 Reconciler.reconcile(desired, backend.read(), Instant.now()).changes();
         int maxChanges = Integer.parseInt(args[4]);
         backend.apply(changes.subList(0, Math.min(maxChanges, changes.size())));
@@ -45,7 +45,7 @@ final class CrashingAgentProcess {
     }
 
     /** Runs the subprocess and returns whether it crashed before applying all changes. */
-    static boolean runUntilCrash(WireGuardTestbed.Node node, KeyRotationTestStage stage, Address peer, int changes)
+    static boolean runUntilCrash(WireGuardTestbed.Node node, KeyRotationStateFixture stage, Address peer, int changes)
             throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

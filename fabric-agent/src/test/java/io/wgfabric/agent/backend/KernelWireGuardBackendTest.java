@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.wgfabric.agent.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.system.NetworkConfigException;
-import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import java.io.IOException;
@@ -90,11 +90,11 @@ class KernelWireGuardBackendTest {
         a.spare = a.newKey(51821);
         b.spare = b.newKey(51821);
         testbed.applyAll();
-        testbed.setPairSlot(a, b, ActualNetwork.SPARE);
+        testbed.setPairSlot(a, b, ObservedWireGuardState.SPARE);
         testbed.converge();
         a.main = a.newKey(51820);
         testbed.converge();
-        testbed.setPairSlot(a, b, ActualNetwork.MAIN);
+        testbed.setPairSlot(a, b, ObservedWireGuardState.MAIN);
         testbed.converge();
         a.spare = null;
         b.spare = null;

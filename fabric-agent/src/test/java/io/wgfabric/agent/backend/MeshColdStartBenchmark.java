@@ -3,13 +3,13 @@ package io.wgfabric.agent.backend;
 import static org.awaitility.Awaitility.await;
 
 import io.wgfabric.agent.system.ProcessRunner;
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.DesiredPeer;
+import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.HandshakePacer;
-import io.wgfabric.agent.wireguard.InterfaceKey;
+import io.wgfabric.agent.wireguard.InterfaceKeyAndPort;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.agent.wireguard.Reconciler;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
@@ -70,12 +70,12 @@ final class MeshColdStartBenchmark implements AutoCloseable {
         final int number;
         final String namespace;
         final String name;
-        final InterfaceKey key = new InterfaceKey(PrivateKey.generate(new SecureRandom()), 51820);
+        final InterfaceKeyAndPort key = new InterfaceKeyAndPort(PrivateKey.generate(new SecureRandom()), 51820);
         final Address overlay;
         final HandshakePacer pacer;
         final Map<PublicKey, Long> connectMillis = new ConcurrentHashMap<>();
         final WireGuardBackend backend;
-        ActualInterface link = ActualInterface.absent();
+        ObservedInterface link = ObservedInterface.absent();
 
         Node(int number) {
             this.number = number;
@@ -95,7 +95,7 @@ final class MeshColdStartBenchmark implements AutoCloseable {
             return MeshColdStartBenchmark.underlay(number);
         }
 
-        DesiredNetwork desired(List<Node> others) {
+        DesiredWireGuardState desired(List<Node> others) {
             List<DesiredPeer> peers = new ArrayList<>();
             for (Node other : others) {
                 if (other != this) {
@@ -105,14 +105,15 @@ final class MeshColdStartBenchmark implements AutoCloseable {
                             Set.of(other.overlay.toPrefix()),
                             other.key.privateKey().publicKey(),
                             null,
-                            ActualNetwork.MAIN,
+                            ObservedWireGuardState.MAIN,
                             initiator,
                             initiator ? new Endpoint(other.underlay(), 51820) : null,
                             null,
                             initiator ? 25 : 0));
                 }
             }
-            return new DesiredNetwork(List.of(overlay), List.of(POOL), DesiredNetwork.DEFAULT_MTU, key, null, peers);
+            return new DesiredWireGuardState(
+                    List.of(overlay), List.of(POOL), DesiredWireGuardState.DEFAULT_MTU, key, null, peers);
         }
 
         void bringUp() {
@@ -127,7 +128,7 @@ final class MeshColdStartBenchmark implements AutoCloseable {
                     secret -> PrivateKey.of(secret).publicKey());
         }
 
-        void reconcile(DesiredNetwork desired, Instant start) {
+        void reconcile(DesiredWireGuardState desired, Instant start) {
             WireGuardState wireGuard = readState();
             Instant now = Instant.now();
             wireGuard.peers().forEach((peer, state) -> {
@@ -137,8 +138,8 @@ final class MeshColdStartBenchmark implements AutoCloseable {
                             peer, Duration.between(start, handshake).toMillis());
                 }
             });
-            ActualNetwork actual = new ActualNetwork(
-                    new ActualInterface(
+            ObservedWireGuardState actual = new ObservedWireGuardState(
+                    new ObservedInterface(
                             true,
                             true,
                             link.mtu(),
@@ -147,8 +148,8 @@ final class MeshColdStartBenchmark implements AutoCloseable {
                             link.addresses(),
                             wireGuard.peers(),
                             link.routes()),
-                    ActualInterface.absent());
-            DesiredNetwork target = paced ? pacer.pace(desired, actual, now) : desired;
+                    ObservedInterface.absent());
+            DesiredWireGuardState target = paced ? pacer.pace(desired, actual, now) : desired;
             backend.apply(Reconciler.reconcile(target, actual, now).changes());
             backend.apply(pacer.retry(target, actual, backend::read, now));
         }
@@ -205,7 +206,7 @@ final class MeshColdStartBenchmark implements AutoCloseable {
         Instant start = Instant.now();
         List<ScheduledFuture<?>> loops = new ArrayList<>();
         for (Node node : nodes) {
-            DesiredNetwork desired = node.desired(nodes);
+            DesiredWireGuardState desired = node.desired(nodes);
             loops.add(workers.scheduleWithFixedDelay(
                     () -> node.reconcile(desired, start), 0, PASS_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
         }
@@ -226,7 +227,7 @@ final class MeshColdStartBenchmark implements AutoCloseable {
         double cpuSeconds = cpuSeconds() - before;
         long bytes = nodes.stream()
                 .flatMap(node -> node.readState().peers().values().stream())
-                .mapToLong(ActualPeer::sentBytes)
+                .mapToLong(ObservedPeer::sentBytes)
                 .sum();
         long[] times = nodes.stream()
                 .flatMap(node -> node.connectMillis.values().stream())

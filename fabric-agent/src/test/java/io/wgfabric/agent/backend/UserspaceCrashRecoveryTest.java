@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.backend.WireGuardTestbed.Node;
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.DesiredNetwork;
-import io.wgfabric.agent.wireguard.KeyRotationTestStage;
+import io.wgfabric.agent.wireguard.DesiredWireGuardState;
+import io.wgfabric.agent.wireguard.KeyRotationStateFixture;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.Reconciler;
 import io.wgfabric.api.net.Prefix;
@@ -35,17 +35,17 @@ class UserspaceCrashRecoveryTest {
     void convergesToSameStateAfterAnyCrash() throws Exception {
         Node node = testbed.add("n");
         Node peer = testbed.add("p");
-        node.ownKeys.addAll(KeyRotationTestStage.keys());
-        peer.ownKeys.addAll(KeyRotationTestStage.keys());
-        int crashes = crashAfterEachChange(KeyRotationTestStage.INITIAL, null, node, peer);
-        DesiredNetwork peerState = KeyRotationTestStage.INITIAL.peerState();
+        node.ownKeys.addAll(KeyRotationStateFixture.keys());
+        peer.ownKeys.addAll(KeyRotationStateFixture.keys());
+        int crashes = crashAfterEachChange(KeyRotationStateFixture.INITIAL, null, node, peer);
+        DesiredWireGuardState peerState = KeyRotationStateFixture.INITIAL.peerState();
         Prefix nodePrefix = peerState.peers().get(0).allowedIps().iterator().next();
         WireGuardTestbed.PingStream forward =
                 node.startPing(peerState.addresses().get(0));
         WireGuardTestbed.PingStream reverse = peer.startPing(nodePrefix.address());
-        KeyRotationTestStage previous = KeyRotationTestStage.INITIAL;
-        for (KeyRotationTestStage stage :
-                List.of(KeyRotationTestStage.values()).subList(1, KeyRotationTestStage.values().length)) {
+        KeyRotationStateFixture previous = KeyRotationStateFixture.INITIAL;
+        for (KeyRotationStateFixture stage :
+                List.of(KeyRotationStateFixture.values()).subList(1, KeyRotationStateFixture.values().length)) {
             crashes += crashAfterEachChange(stage, previous, node, peer);
             previous = stage;
         }
@@ -59,11 +59,11 @@ class UserspaceCrashRecoveryTest {
 
     /** Moves the agent to a key rotation stage, crashing it after each change, and returns the crash count. */
     private static int crashAfterEachChange(
-            KeyRotationTestStage stage, @Nullable KeyRotationTestStage previous, Node node, Node peer)
+            KeyRotationStateFixture stage, @Nullable KeyRotationStateFixture previous, Node node, Node peer)
             throws Exception {
         boolean crashed = true;
         int changes = 0;
-        ActualNetwork expected = null;
+        ObservedWireGuardState expected = null;
         for (; crashed; changes++) {
             if (previous == null) {
                 node.backend().tearDown();
@@ -73,7 +73,7 @@ class UserspaceCrashRecoveryTest {
             reconcile(stage.peerState(), peer);
             crashed = CrashingAgentProcess.runUntilCrash(node, stage, peer.underlay, changes);
             converge(stage, node, peer);
-            ActualNetwork finalState = withoutCounters(node.backend().read());
+            ObservedWireGuardState finalState = withoutCounters(node.backend().read());
             if (expected != null) {
                 assertEquals(expected, finalState, stage + ", crash after " + changes + " changes");
             }
@@ -82,7 +82,7 @@ class UserspaceCrashRecoveryTest {
         return changes - 1;
     }
 
-    private static void converge(KeyRotationTestStage stage, Node node, Node peer) {
+    private static void converge(KeyRotationStateFixture stage, Node node, Node peer) {
         Awaitility.await()
                 .atMost(Duration.ofSeconds(45))
                 .pollDelay(Duration.ZERO)
@@ -93,23 +93,24 @@ class UserspaceCrashRecoveryTest {
                 });
     }
 
-    private static boolean reconcile(DesiredNetwork desired, Node node) {
+    private static boolean reconcile(DesiredWireGuardState desired, Node node) {
         ReconcilePlan plan = Reconciler.reconcile(desired, node.backend().read(), Instant.now());
         node.backend().apply(plan.changes());
         node.backend().applyRouting(WireGuardTestbed.routeConfig(desired));
         return plan.isConverged();
     }
 
-    private static ActualNetwork withoutCounters(ActualNetwork network) {
-        return new ActualNetwork(withoutCounters(network.main()), withoutCounters(network.spare()));
+    private static ObservedWireGuardState withoutCounters(ObservedWireGuardState network) {
+        return new ObservedWireGuardState(withoutCounters(network.main()), withoutCounters(network.spare()));
     }
 
-    private static ActualInterface withoutCounters(ActualInterface iface) {
-        TreeMap<PublicKey, ActualPeer> peers = new TreeMap<>();
+    private static ObservedInterface withoutCounters(ObservedInterface iface) {
+        TreeMap<PublicKey, ObservedPeer> peers = new TreeMap<>();
         iface.peers()
                 .forEach((key, peer) -> peers.put(
-                        key, new ActualPeer(peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), null, 0, 0)));
-        return new ActualInterface(
+                        key,
+                        new ObservedPeer(peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), null, 0, 0)));
+        return new ObservedInterface(
                 iface.exists(),
                 iface.up(),
                 iface.mtu(),

@@ -12,13 +12,13 @@ import io.wgfabric.agent.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.routing.Iproute2Client;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.ProcessRunner;
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.InterfaceKey;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.InterfaceKeyAndPort;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +69,7 @@ class UserspaceWireGuardBackendTest {
             }
         }
         for (Node node : nodes) {
-            ActualNetwork before = node.backend().read();
+            ObservedWireGuardState before = node.backend().read();
             ReconcilePlan plan = node.reconcile();
             assertEquals(List.of(), plan.changes());
             assertTrue(plan.isConverged());
@@ -126,7 +126,7 @@ class UserspaceWireGuardBackendTest {
             for (Node node : List.of(a, b)) {
                 node.psk = testPsk(round);
                 node.reconcile();
-                ActualPeer peer =
+                ObservedPeer peer =
                         node.backend().read().main().peers().values().iterator().next();
                 assertEquals(testPsk(round), peer.presharedKey());
                 assertEquals(List.of(), node.reconcile().changes());
@@ -164,7 +164,8 @@ class UserspaceWireGuardBackendTest {
         WireGuardTestbed.PingStream ping = a.startPing(b.v4);
         testbed.remove(c);
         ReconcilePlan plan = a.reconcile();
-        assertEquals(List.of(new NetworkChange.RemovePeer(0, c.main.privateKey().publicKey())), plan.changes());
+        assertEquals(
+                List.of(new WireGuardChange.RemovePeer(0, c.main.privateKey().publicKey())), plan.changes());
         assertEquals(0, a.countLostPings(20, b.v4));
         assertEquals(0, ping.stop().lost());
     }
@@ -215,7 +216,7 @@ class UserspaceWireGuardBackendTest {
         Node b = testbed.add("b");
         testbed.converge();
         a.awaitPing(b.v4);
-        ActualNetwork before = a.backend().read();
+        ObservedWireGuardState before = a.backend().read();
         WireGuardBackend reopened = WireGuardBackendFactory.open(a.interfaceName, a.ownKeys, a.prefix());
         assertEquals(before.main().publicKey(), reopened.read().main().publicKey());
         a.useBackend(reopened);
@@ -230,7 +231,7 @@ class UserspaceWireGuardBackendTest {
         a.backend().tearDown();
         a.backend().tearDown();
         assertEquals(
-                new ActualNetwork(ActualInterface.absent(), ActualInterface.absent()),
+                new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent()),
                 a.backend().read());
         assertFalse(Files.exists(socket(a.interfaceName)));
         Awaitility.await().until(() -> a.processes("wireguard-go").isEmpty());
@@ -256,8 +257,8 @@ class UserspaceWireGuardBackendTest {
         Node a = testbed.add("a");
         testbed.converge();
         Node other = testbed.addInSameNamespace(a, "x");
-        InterfaceKey freePort = new InterfaceKey(other.main.privateKey(), 51999);
-        InterfaceKey usedPort = other.main;
+        InterfaceKeyAndPort freePort = new InterfaceKeyAndPort(other.main.privateKey(), 51999);
+        InterfaceKeyAndPort usedPort = other.main;
         other.main = freePort;
         other.reconcile();
         other.main = usedPort;
@@ -329,7 +330,7 @@ class UserspaceWireGuardBackendTest {
         List<String> oldKeys = mainKeys(rotating);
         nodes.forEach(node -> node.spare = node.newKey(51821));
         testbed.applyAll();
-        setPairSlots(nodes, rotating, ActualNetwork.SPARE);
+        setPairSlots(nodes, rotating, ObservedWireGuardState.SPARE);
         testbed.converge();
         rotating.forEach(node -> {
             assertEquals(
@@ -339,7 +340,7 @@ class UserspaceWireGuardBackendTest {
         });
         testbed.converge();
         assertNotEquals(oldKeys, mainKeys(rotating));
-        setPairSlots(nodes, rotating, ActualNetwork.MAIN);
+        setPairSlots(nodes, rotating, ObservedWireGuardState.MAIN);
         testbed.converge();
         nodes.forEach(node -> node.spare = null);
         testbed.converge();

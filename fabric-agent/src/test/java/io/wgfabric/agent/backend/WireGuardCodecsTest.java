@@ -9,11 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.ProcessRunner;
-import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.ObservedPeer;
 import io.wgfabric.agent.wireguard.PeerConfig;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -67,7 +67,7 @@ class WireGuardCodecsTest {
         WireGuardState state = parse(response);
         assertEquals(PUBLIC, state.publicKey());
         assertEquals(51820, state.listenPort());
-        ActualPeer peer = new ActualPeer(
+        ObservedPeer peer = new ObservedPeer(
                 Set.of(V4, V6), Endpoint.parse("[fe80::1]:51820"), 25, Instant.ofEpochSecond(7, 9), 13, 11);
         assertEquals(peer, state.peers().get(PEER));
         assertFalse(text(response).contains(hex));
@@ -86,7 +86,7 @@ class WireGuardCodecsTest {
                 + "\npreshared_key=" + hex + "\nerrno=0\n\n");
         WireGuardState userspace = parse(response);
         assertEquals(
-                new ActualPeer(Set.of(), null, 0, null, 0, 0, key),
+                new ObservedPeer(Set.of(), null, 0, null, 0, 0, key),
                 userspace.peers().get(PUBLIC));
         assertEquals(2, userspace.peers().size());
         assertFalse(text(response).contains(hex));
@@ -97,8 +97,10 @@ class WireGuardCodecsTest {
                 + "\t(none)\t(none)\t0\t0\t0\toff\n");
         WireGuardState tool = WgToolCodec.parse(dump);
         assertEquals(
-                new ActualPeer(Set.of(), null, 0, null, 0, 0, key), tool.peers().get(PUBLIC));
-        assertEquals(new ActualPeer(Set.of(), null, 0, null, 0, 0), tool.peers().get(PEER));
+                new ObservedPeer(Set.of(), null, 0, null, 0, 0, key),
+                tool.peers().get(PUBLIC));
+        assertEquals(
+                new ObservedPeer(Set.of(), null, 0, null, 0, 0), tool.peers().get(PEER));
         String scrubbed = text(dump);
         assertFalse(scrubbed.contains("\t" + base64), scrubbed);
         assertFalse(tool.toString().contains(base64), tool.toString());
@@ -113,12 +115,12 @@ class WireGuardCodecsTest {
                 "set=1\npublic_key=" + PEER_HEX + "\npreshared_key=" + hex + "\nallowed_ip=100.64.0.2/32\npublic_key="
                         + PEER_HEX + "\nupdate_only=true\npreshared_key=" + "0".repeat(64) + "\n\n",
                 text(UapiCodec.encodePeerChanges(List.of(
-                        new NetworkChange.AddPeer(0, peer),
-                        new NetworkChange.SetPresharedKey(0, PEER, PresharedKey.NONE)))));
+                        new WireGuardChange.AddPeer(0, peer),
+                        new WireGuardChange.SetPresharedKey(0, PEER, PresharedKey.NONE)))));
         assertEquals(
                 "[Interface]\nPrivateKey = " + PRIVATE + "\nListenPort = 51820\n[Peer]\nPublicKey = " + PEER
                         + "\nPresharedKey = " + text(key.secretBase64()) + "\nAllowedIPs = 100.64.0.2/32\n",
-                text(WgToolCodec.encodeReset(new NetworkChange.SetPrivateKey(0, key(), 51820, List.of(peer)))));
+                text(WgToolCodec.encodeReset(new WireGuardChange.SetPrivateKey(0, key(), 51820, List.of(peer)))));
         assertFalse(peer.toString().contains(hex), peer.toString());
     }
 
@@ -136,10 +138,10 @@ class WireGuardCodecsTest {
 
     @Test
     void encodesPeerChangesAsOneTransaction() {
-        List<NetworkChange.PeerChange> changes = List.of(
-                new NetworkChange.AddPeer(0, new PeerConfig(PEER, Set.of(V4), Endpoint.parse("192.0.2.1:1"), 25)),
-                new NetworkChange.SetKeepalive(0, PEER, 0),
-                new NetworkChange.RemovePeer(0, PUBLIC));
+        List<WireGuardChange.PeerChange> changes = List.of(
+                new WireGuardChange.AddPeer(0, new PeerConfig(PEER, Set.of(V4), Endpoint.parse("192.0.2.1:1"), 25)),
+                new WireGuardChange.SetKeepalive(0, PEER, 0),
+                new WireGuardChange.RemovePeer(0, PUBLIC));
         String expected = "set=1\npublic_key=" + PEER_HEX
                 + "\nendpoint=192.0.2.1:1\npersistent_keepalive_interval=25\nallowed_ip=100.64.0.2/32\npublic_key="
                 + PEER_HEX + "\nupdate_only=true\npersistent_keepalive_interval=0\npublic_key="
@@ -155,16 +157,16 @@ class WireGuardCodecsTest {
         WireGuardState state = WgToolCodec.parse(dump);
         assertEquals(PUBLIC, state.publicKey());
         assertEquals(
-                new ActualPeer(Set.of(V4, V6), Endpoint.parse("192.0.2.1:1"), 25, Instant.ofEpochSecond(7), 13, 11),
+                new ObservedPeer(Set.of(V4, V6), Endpoint.parse("192.0.2.1:1"), 25, Instant.ofEpochSecond(7), 13, 11),
                 state.peers().get(PEER));
         assertEquals(
-                new ActualPeer(Set.of(), null, 0, null, 0, 0), state.peers().get(PUBLIC));
+                new ObservedPeer(Set.of(), null, 0, null, 0, 0), state.peers().get(PUBLIC));
         assertFalse(text(dump).contains(PRIVATE));
     }
 
     @Test
     void wgConfigIncludesListenPort() {
-        NetworkChange.SetPrivateKey change = new NetworkChange.SetPrivateKey(
+        WireGuardChange.SetPrivateKey change = new WireGuardChange.SetPrivateKey(
                 0, key(), 51820, List.of(new PeerConfig(PEER, Set.of(V4, V6), null, 0)));
         assertEquals(
                 "[Interface]\nPrivateKey = " + PRIVATE + "\nListenPort = 51820\n[Peer]\nPublicKey = " + PEER

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.system.ProcessRunner;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.DesiredPeer;
-import io.wgfabric.agent.wireguard.InterfaceKey;
+import io.wgfabric.agent.wireguard.DesiredWireGuardState;
+import io.wgfabric.agent.wireguard.InterfaceKeyAndPort;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
@@ -145,8 +145,8 @@ public final class WireGuardTestbed implements AutoCloseable {
     }
 
     /** Returns the policy routing configuration of a node that routes only the cluster's address pools. */
-    static RouteConfig routeConfig(DesiredNetwork desired) {
-        InterfaceKey spare = desired.spare();
+    static RouteConfig routeConfig(DesiredWireGuardState desired) {
+        InterfaceKeyAndPort spare = desired.spare();
         int main = desired.main().listenPort();
         Set<Integer> ports = spare == null ? Set.of(main) : Set.of(main, spare.listenPort());
         return new RouteConfig(
@@ -226,9 +226,9 @@ public final class WireGuardTestbed implements AutoCloseable {
         public final Address v6;
         public final Address underlay;
         public final Set<PublicKey> ownKeys = new HashSet<>();
-        public InterfaceKey main;
+        public InterfaceKeyAndPort main;
 
-        @Nullable InterfaceKey spare;
+        @Nullable InterfaceKeyAndPort spare;
 
         /** The PSK that this node uses with all of its peers, or null to simulate a PSK that it has not received. */
         @Nullable PresharedKey psk = PresharedKey.NONE;
@@ -249,10 +249,10 @@ public final class WireGuardTestbed implements AutoCloseable {
             this.main = newKey(51820);
         }
 
-        public InterfaceKey newKey(int port) {
+        public InterfaceKeyAndPort newKey(int port) {
             PrivateKey key = PrivateKey.generate(RANDOM);
             ownKeys.add(key.publicKey());
-            return new InterfaceKey(key, port);
+            return new InterfaceKeyAndPort(key, port);
         }
 
         public List<String> prefix() {
@@ -276,7 +276,7 @@ public final class WireGuardTestbed implements AutoCloseable {
 
         /** Reconciles the node at a future time when all idle sessions have expired. */
         void reconcileAfterSessionExpiry() {
-            reconcile(Instant.now().plus(ActualPeer.SESSION_LIFETIME).plusSeconds(1));
+            reconcile(Instant.now().plus(ObservedPeer.SESSION_LIFETIME).plusSeconds(1));
         }
 
         private ReconcilePlan reconcile(Instant now) {
@@ -306,7 +306,7 @@ public final class WireGuardTestbed implements AutoCloseable {
                     .toList();
         }
 
-        DesiredNetwork desired() {
+        DesiredWireGuardState desired() {
             List<DesiredPeer> peers = new ArrayList<>();
             for (Node other : nodes) {
                 if (other != this && !removed.contains(other)) {
@@ -315,8 +315,8 @@ public final class WireGuardTestbed implements AutoCloseable {
             }
             List<Prefix> routed = new ArrayList<>(POOLS);
             routed.addAll(remoteSubnets());
-            DesiredNetwork network =
-                    new DesiredNetwork(List.of(v4, v6), routed, DesiredNetwork.DEFAULT_MTU, main, spare, peers);
+            DesiredWireGuardState network = new DesiredWireGuardState(
+                    List.of(v4, v6), routed, DesiredWireGuardState.DEFAULT_MTU, main, spare, peers);
             return ipv6Disabled ? network.withoutIpv6() : network;
         }
 
@@ -329,7 +329,7 @@ public final class WireGuardTestbed implements AutoCloseable {
         }
 
         private DesiredPeer peer(Node other) {
-            InterfaceKey remoteSpare = other.spare;
+            InterfaceKeyAndPort remoteSpare = other.spare;
             Set<Prefix> allowed = new TreeSet<>(other.subnets);
             allowed.add(other.v4.toPrefix());
             allowed.add(other.v6.toPrefix());
@@ -338,7 +338,7 @@ public final class WireGuardTestbed implements AutoCloseable {
                     allowed,
                     other.main.privateKey().publicKey(),
                     remoteSpare == null ? null : remoteSpare.privateKey().publicKey(),
-                    pairSlots.getOrDefault(pairKey(this, other), ActualNetwork.MAIN),
+                    pairSlots.getOrDefault(pairKey(this, other), ObservedWireGuardState.MAIN),
                     id.compareTo(other.id) < 0,
                     new Endpoint(other.underlay, other.main.listenPort()),
                     remoteSpare == null ? null : new Endpoint(other.underlay, remoteSpare.listenPort()),

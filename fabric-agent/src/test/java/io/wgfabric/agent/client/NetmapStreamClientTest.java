@@ -39,7 +39,7 @@ class NetmapStreamClientTest {
                 (proxy, method, arguments) -> "");
         try (ServerSocket unresponsive = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
                 NetmapStreamClient watch = new NetmapStreamClient(
-                        new ControlClient(
+                        new ControlPlaneClient(
                                 SSLContext.getDefault(), List.of("127.0.0.1:" + unresponsive.getLocalPort()), null),
                         noopListener)) {
             unresponsive.setSoTimeout(60_000);

@@ -19,7 +19,7 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.io.IOException;
@@ -86,7 +86,8 @@ final class DnsServerTest {
                         null,
                         null))
                 .toList();
-        AccessRule rule = new AccessRule(List.of(Selector.parse("node:n2")), List.of(Selector.parse("node:n3")), null);
+        AccessRule rule = new AccessRule(
+                List.of(PolicySelector.parse("node:n2")), List.of(PolicySelector.parse("node:n3")), null);
 
         List<Prefix> pools = prefixes(net + "0/24");
         List<AccessRule> rules = List.of(rule);

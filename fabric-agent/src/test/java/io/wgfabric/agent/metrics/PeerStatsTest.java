@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.wgfabric.agent.paths.PeerPath;
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeKeys;
@@ -32,16 +32,16 @@ import org.junit.jupiter.api.Test;
 class PeerStatsTest {
     private static final Instant NOW = Instant.parse("2026-01-02T03:04:05Z");
 
-    private static ActualInterface slot(ActualPeer... peers) {
-        Map<PublicKey, ActualPeer> byKey = new HashMap<>();
-        for (ActualPeer peer : peers) {
+    private static ObservedInterface slot(ObservedPeer... peers) {
+        Map<PublicKey, ObservedPeer> byKey = new HashMap<>();
+        for (ObservedPeer peer : peers) {
             byKey.put(testKey(byKey.size() + 1), peer);
         }
         return upInterface(null, byKey);
     }
 
-    private static ActualPeer peer(@Nullable Instant handshake, long received, long sent) {
-        return new ActualPeer(Set.of(), null, 0, handshake, received, sent);
+    private static ObservedPeer peer(@Nullable Instant handshake, long received, long sent) {
+        return new ObservedPeer(Set.of(), null, 0, handshake, received, sent);
     }
 
     @Test
@@ -51,7 +51,7 @@ class PeerStatsTest {
         Instant expired = NOW.minus(Duration.ofHours(5));
 
         PeerStats stats = PeerStats.of(
-                new ActualNetwork(
+                new ObservedWireGuardState(
                         slot(peer(recent, 10, 1), peer(expired, 20, 2), peer(null, 0, 4)), slot(peer(fresh, 40, 8))),
                 NOW);
 
@@ -60,15 +60,16 @@ class PeerStatsTest {
 
     @Test
     void omitsAgesWithoutHandshakes() {
-        PeerStats stats = PeerStats.of(new ActualNetwork(slot(peer(null, 0, 92)), ActualInterface.absent()), NOW);
+        PeerStats stats =
+                PeerStats.of(new ObservedWireGuardState(slot(peer(null, 0, 92)), ObservedInterface.absent()), NOW);
 
         assertEquals(new PeerStats(0, new TrafficStats(null, null, 0, 92), List.of()), stats);
     }
 
     @Test
     void futureHandshakeHasAgeZero() {
-        PeerStats stats =
-                PeerStats.of(new ActualNetwork(slot(peer(NOW.plusSeconds(9), 1, 1)), ActualInterface.absent()), NOW);
+        PeerStats stats = PeerStats.of(
+                new ObservedWireGuardState(slot(peer(NOW.plusSeconds(9), 1, 1)), ObservedInterface.absent()), NOW);
 
         assertEquals(new PeerStats(1, new TrafficStats(0L, 0L, 1, 1), List.of()), stats);
     }
@@ -88,7 +89,7 @@ class PeerStatsTest {
         List<Member> members = List.of(member(1), member(2), member(3), member(4), member(5));
         Netmap netmap = netmapOf(1, prefixes("10.0.0.0/16"), members);
         // The main interface has entries for members 1 and 2. The spare interface has a session with member 2.
-        ActualNetwork actual = new ActualNetwork(
+        ObservedWireGuardState actual = new ObservedWireGuardState(
                 slot(peer(NOW.minusSeconds(70), 1, 1), peer(null, 1, 1)), slot(peer(NOW.minusSeconds(9), 1, 1)));
         PeerPath direct = new PeerPath.Direct(null, false, 0);
         Map<NodeId, PeerPath> paths = Map.of(

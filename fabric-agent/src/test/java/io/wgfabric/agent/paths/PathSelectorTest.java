@@ -11,9 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
@@ -95,7 +95,7 @@ class PathSelectorTest {
     private final class TestNode {
         private final PathSelector paths = new PathSelector();
         private final Member self;
-        private final Map<PublicKey, ActualPeer> peers = new HashMap<>();
+        private final Map<PublicKey, ObservedPeer> peers = new HashMap<>();
         private final Map<NodeId, PingResult> pings = new HashMap<>();
 
         TestNode(Member self) {
@@ -103,13 +103,13 @@ class PathSelectorTest {
         }
 
         void session(Member other, Instant handshake, long received) {
-            peers.put(other.keys().main(), new ActualPeer(Set.of(), null, 0, handshake, received, 0));
+            peers.put(other.keys().main(), new ObservedPeer(Set.of(), null, 0, handshake, received, 0));
         }
 
         void addRoute(Member nextHop, Member other, Instant handshake) {
             Set<Prefix> prefixes = new TreeSet<>();
             other.addresses().forEach(address -> prefixes.add(address.toPrefix()));
-            peers.put(nextHop.keys().main(), new ActualPeer(prefixes, null, 0, handshake, 1, 0));
+            peers.put(nextHop.keys().main(), new ObservedPeer(prefixes, null, 0, handshake, 1, 0));
         }
 
         PeerPath pathTo(Member other, Member... others) {
@@ -129,7 +129,7 @@ class PathSelectorTest {
         }
 
         private Map<NodeId, PeerPath> select(Netmap netmap) {
-            ActualNetwork actual = mainOnly(key(99), peers);
+            ObservedWireGuardState actual = mainOnly(key(99), peers);
             return paths.select(netmap, self, actual, node -> pings.getOrDefault(node, PingResult.NONE), now);
         }
 
@@ -174,7 +174,7 @@ class PathSelectorTest {
         Member newer = member(6, Role.PEER, "192.0.2.6", null);
         Member natPeer = member(7, Role.PEER, "10.2.0.7", nat("198.51.100.7:7007", true));
         Netmap all = netmapOf(6, List.of(), List.of(hubA, hubB, publicPeer, left, right, newer, natPeer));
-        ActualNetwork actual = mainOnly(key(99), local.peers);
+        ObservedWireGuardState actual = mainOnly(key(99), local.peers);
         Predicate<Member> affectsOthers = peer -> {
             Netmap subset = all.filterMembers(member -> member.isHub() || member.equals(peer));
             return local.paths.select(all, subset, left, actual, node -> PingResult.NONE, now);
@@ -554,7 +554,8 @@ class PathSelectorTest {
     @Test
     void usesDirectPathWhenNoRelayExists() {
         Netmap withoutRelays = netmapOf(5, POOLS, List.of(left, right));
-        ActualNetwork actual = new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
+        ObservedWireGuardState actual =
+                new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent());
         Map<NodeId, PeerPath> all =
                 new PathSelector().select(withoutRelays, left, actual, node -> PingResult.NONE, now);
         assertTrue(all.get(right.id()) instanceof PeerPath.Direct);

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.backend.WireGuardTestbed;
 import io.wgfabric.agent.backend.WireGuardTestbed.Node;
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,7 +105,7 @@ class LinkMonitorTest {
         List<String> before = loggedCommands();
 
         b.main = b.newKey(51830);
-        List<NetworkChange> changes = a.reconcile().changes();
+        List<WireGuardChange> changes = a.reconcile().changes();
 
         assertFalse(changes.isEmpty());
         assertEquals(
@@ -125,11 +125,11 @@ class LinkMonitorTest {
                 "ip link set dev " + name + " mtu 1300",
                 "ip route flush table 5181 dev " + name,
                 "ip link set dev " + name + " down")) {
-            ActualInterface original = a.backend().read().main();
+            ObservedInterface original = a.backend().read().main();
             a.run(command.split(" ", -1));
             await(command).until(() -> !a.reconcile().changes().isEmpty());
             await(command).until(() -> a.reconcile().changes().isEmpty());
-            ActualInterface repaired = a.backend().read().main();
+            ObservedInterface repaired = a.backend().read().main();
             assertEquals(original.addresses(), repaired.addresses(), command);
             assertEquals(original.mtu(), repaired.mtu(), command);
             assertEquals(original.routes(), repaired.routes(), command);

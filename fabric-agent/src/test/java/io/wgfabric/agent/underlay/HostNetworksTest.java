@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.underlay.HostNetworks.AttachedAddress;
 import io.wgfabric.agent.underlay.HostNetworks.PoolOverlap;
 import io.wgfabric.api.common.Bytes;
@@ -137,8 +137,8 @@ class HostNetworksTest {
                 new JoinClient.JoinOptions(token, Role.PEER, new NodeName("a"), "wgf0", 51820, 51821, null, null);
         NodeStore store = new NodeStore(temp.resolve("node"));
 
-        ControlException thrown = assertThrows(
-                ControlException.class,
+        ControlPlaneException thrown = assertThrows(
+                ControlPlaneException.class,
                 () -> JoinClient.join(store, options, List.of(attached("eth1", "10.80.3.4", 24)), null));
 
         assertEquals("pool-overlap", thrown.slug());

@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
  * requires the link to be up. Changes that a real system would reject fail.
  */
 public final class FakeWireGuardBackend
-        implements WireGuardBackend, NetworkChange.LinkVisitor, NetworkChange.PeerVisitor {
+        implements WireGuardBackend, WireGuardChange.LinkVisitor, WireGuardChange.PeerVisitor {
     private final List<@Nullable FakeInterface> interfaces = new ArrayList<>();
 
     private static final class FakeInterface {
         boolean up;
-        int mtu = DesiredNetwork.DEFAULT_MTU;
+        int mtu = DesiredWireGuardState.DEFAULT_MTU;
 
         @Nullable PublicKey key;
 
         int port;
         final Set<Address> addresses = new TreeSet<>();
-        final Map<PublicKey, ActualPeer> peers = new TreeMap<>();
+        final Map<PublicKey, ObservedPeer> peers = new TreeMap<>();
         final Map<Prefix, IpRoute> routes = new TreeMap<>();
     }
 
@@ -39,10 +39,10 @@ public final class FakeWireGuardBackend
         interfaces.add(null);
     }
 
-    static FakeWireGuardBackend of(ActualNetwork state) {
+    static FakeWireGuardBackend of(ObservedWireGuardState state) {
         FakeWireGuardBackend backend = new FakeWireGuardBackend();
         for (int slot = 0; slot < 2; slot++) {
-            ActualInterface actual = state.slot(slot);
+            ObservedInterface actual = state.slot(slot);
             if (actual.exists()) {
                 FakeInterface iface = new FakeInterface();
                 iface.up = actual.up();
@@ -59,30 +59,30 @@ public final class FakeWireGuardBackend
     }
 
     @Override
-    public ActualNetwork read() {
-        return new ActualNetwork(read(0), read(1));
+    public ObservedWireGuardState read() {
+        return new ObservedWireGuardState(read(0), read(1));
     }
 
-    private ActualInterface read(int slot) {
+    private ObservedInterface read(int slot) {
         FakeInterface iface = interfaces.get(slot);
         return iface == null
-                ? ActualInterface.absent()
-                : new ActualInterface(
+                ? ObservedInterface.absent()
+                : new ObservedInterface(
                         true, iface.up, iface.mtu, iface.key, iface.port, iface.addresses, iface.peers, iface.routes);
     }
 
     @Override
-    public void apply(List<NetworkChange> changes) {
-        for (NetworkChange change : changes) {
-            if (change instanceof NetworkChange.LinkChange link) {
+    public void apply(List<WireGuardChange> changes) {
+        for (WireGuardChange change : changes) {
+            if (change instanceof WireGuardChange.LinkChange link) {
                 link.accept(this);
-            } else if (change instanceof NetworkChange.PeerChange peer) {
+            } else if (change instanceof WireGuardChange.PeerChange peer) {
                 peer.accept(this);
-            } else if (change instanceof NetworkChange.PutRoute put) {
+            } else if (change instanceof WireGuardChange.PutRoute put) {
                 require(interfaceFor(put).up, put);
                 require(put.source() == null || interfaceFor(put).addresses.contains(put.source()), put);
                 interfaceFor(put).routes.put(put.destination(), new IpRoute(put.destination(), put.source()));
-            } else if (change instanceof NetworkChange.RemoveRoute remove) {
+            } else if (change instanceof WireGuardChange.RemoveRoute remove) {
                 require(interfaceFor(remove).routes.remove(remove.destination()) != null, remove);
             }
         }
@@ -101,13 +101,13 @@ public final class FakeWireGuardBackend
 
     public void handshake(int slot, PublicKey peer, Instant time) {
         FakeInterface iface = interfaces.get(slot);
-        ActualPeer old = iface == null ? null : iface.peers.get(peer);
+        ObservedPeer old = iface == null ? null : iface.peers.get(peer);
         if (iface != null && old != null) {
             iface.peers.put(peer, with(old, time, old.presharedKey()));
         }
     }
 
-    private FakeInterface interfaceFor(NetworkChange change) {
+    private FakeInterface interfaceFor(WireGuardChange change) {
         FakeInterface iface = interfaces.get(change.slot());
         if (iface == null) {
             throw new AssertionError("interface does not exist for change " + change);
@@ -115,49 +115,49 @@ public final class FakeWireGuardBackend
         return iface;
     }
 
-    private static void require(boolean condition, NetworkChange change) {
+    private static void require(boolean condition, WireGuardChange change) {
         if (!condition) {
             throw new AssertionError("a real system would reject change " + change);
         }
     }
 
     @Override
-    public void createInterface(NetworkChange.CreateInterface change) {
+    public void createInterface(WireGuardChange.CreateInterface change) {
         require(interfaces.get(change.slot()) == null, change);
         interfaces.set(change.slot(), new FakeInterface());
     }
 
     @Override
-    public void addAddress(NetworkChange.AddAddress change) {
+    public void addAddress(WireGuardChange.AddAddress change) {
         require(interfaceFor(change).addresses.add(change.address()), change);
     }
 
     /** Removes the address and, like Linux, the routes that use it as their source. */
     @Override
-    public void removeAddress(NetworkChange.RemoveAddress change) {
+    public void removeAddress(WireGuardChange.RemoveAddress change) {
         require(interfaceFor(change).addresses.remove(change.address()), change);
         interfaceFor(change).routes.values().removeIf(route -> Objects.equals(change.address(), route.source()));
     }
 
     @Override
-    public void setMtu(NetworkChange.SetMtu change) {
+    public void setMtu(WireGuardChange.SetMtu change) {
         interfaceFor(change).mtu = change.mtu();
     }
 
     @Override
-    public void bringUp(NetworkChange.BringUp change) {
+    public void bringUp(WireGuardChange.BringUp change) {
         require(!interfaceFor(change).up, change);
         interfaceFor(change).up = true;
     }
 
     @Override
-    public void setListenPort(NetworkChange.SetListenPort change) {
+    public void setListenPort(WireGuardChange.SetListenPort change) {
         require(interfaceFor(change).up && interfaceFor(change).port != change.port(), change);
         interfaceFor(change).port = change.port();
     }
 
     @Override
-    public void setPrivateKey(NetworkChange.SetPrivateKey change) {
+    public void setPrivateKey(WireGuardChange.SetPrivateKey change) {
         require(interfaceFor(change).port == change.listenPort(), change);
         interfaceFor(change).key = change.key().publicKey();
         interfaceFor(change).peers.clear();
@@ -165,7 +165,7 @@ public final class FakeWireGuardBackend
     }
 
     @Override
-    public void deleteInterface(NetworkChange.DeleteInterface change) {
+    public void deleteInterface(WireGuardChange.DeleteInterface change) {
         interfaceFor(change);
         interfaces.set(change.slot(), null);
     }
@@ -174,7 +174,7 @@ public final class FakeWireGuardBackend
         revokePrefixes(iface, peer.allowedIps());
         iface.peers.put(
                 peer.key(),
-                new ActualPeer(
+                new ObservedPeer(
                         peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), null, 0, 0, peer.presharedKey()));
     }
 
@@ -186,20 +186,21 @@ public final class FakeWireGuardBackend
         });
     }
 
-    private static ActualPeer with(ActualPeer peer, Set<Prefix> allowed, @Nullable Endpoint endpoint, int keepalive) {
-        return new ActualPeer(allowed, endpoint, keepalive, peer.lastHandshake(), 0, 0, peer.presharedKey());
+    private static ObservedPeer with(
+            ObservedPeer peer, Set<Prefix> allowed, @Nullable Endpoint endpoint, int keepalive) {
+        return new ObservedPeer(allowed, endpoint, keepalive, peer.lastHandshake(), 0, 0, peer.presharedKey());
     }
 
-    private static ActualPeer with(ActualPeer peer, @Nullable Instant handshake, PresharedKey psk) {
-        return new ActualPeer(peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), handshake, 0, 0, psk);
+    private static ObservedPeer with(ObservedPeer peer, @Nullable Instant handshake, PresharedKey psk) {
+        return new ObservedPeer(peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), handshake, 0, 0, psk);
     }
 
-    private void putPeer(NetworkChange change, PublicKey key, ActualPeer peer) {
+    private void putPeer(WireGuardChange change, PublicKey key, ObservedPeer peer) {
         interfaceFor(change).peers.put(key, peer);
     }
 
-    private ActualPeer peer(NetworkChange change, PublicKey key) {
-        ActualPeer peer = interfaceFor(change).peers.get(key);
+    private ObservedPeer peer(WireGuardChange change, PublicKey key) {
+        ObservedPeer peer = interfaceFor(change).peers.get(key);
         if (peer == null) {
             throw new AssertionError("peer does not exist for change " + change);
         }
@@ -207,47 +208,47 @@ public final class FakeWireGuardBackend
     }
 
     @Override
-    public void addPeer(NetworkChange.AddPeer change) {
+    public void addPeer(WireGuardChange.AddPeer change) {
         require(!interfaceFor(change).peers.containsKey(change.peer().key()), change);
         add(interfaceFor(change), change.peer());
     }
 
     @Override
-    public void addAllowedIps(NetworkChange.AddAllowedIps change) {
+    public void addAllowedIps(WireGuardChange.AddAllowedIps change) {
         revokePrefixes(interfaceFor(change), change.added());
-        ActualPeer peer = peer(change, change.key());
+        ObservedPeer peer = peer(change, change.key());
         Set<Prefix> allowed = new TreeSet<>(peer.allowedIps());
         allowed.addAll(change.added());
         putPeer(change, change.key(), with(peer, allowed, peer.endpoint(), peer.keepaliveSeconds()));
     }
 
     @Override
-    public void replaceAllowedIps(NetworkChange.ReplaceAllowedIps change) {
+    public void replaceAllowedIps(WireGuardChange.ReplaceAllowedIps change) {
         revokePrefixes(interfaceFor(change), change.allowedIps());
-        ActualPeer peer = peer(change, change.key());
+        ObservedPeer peer = peer(change, change.key());
         putPeer(change, change.key(), with(peer, change.allowedIps(), peer.endpoint(), peer.keepaliveSeconds()));
     }
 
     @Override
-    public void setEndpoint(NetworkChange.SetEndpoint change) {
-        ActualPeer peer = peer(change, change.key());
+    public void setEndpoint(WireGuardChange.SetEndpoint change) {
+        ObservedPeer peer = peer(change, change.key());
         putPeer(change, change.key(), with(peer, peer.allowedIps(), change.endpoint(), peer.keepaliveSeconds()));
     }
 
     @Override
-    public void setKeepalive(NetworkChange.SetKeepalive change) {
-        ActualPeer peer = peer(change, change.key());
+    public void setKeepalive(WireGuardChange.SetKeepalive change) {
+        ObservedPeer peer = peer(change, change.key());
         putPeer(change, change.key(), with(peer, peer.allowedIps(), peer.endpoint(), change.seconds()));
     }
 
     @Override
-    public void setPresharedKey(NetworkChange.SetPresharedKey change) {
-        ActualPeer old = peer(change, change.key());
+    public void setPresharedKey(WireGuardChange.SetPresharedKey change) {
+        ObservedPeer old = peer(change, change.key());
         putPeer(change, change.key(), with(old, old.lastHandshake(), change.presharedKey()));
     }
 
     @Override
-    public void removePeer(NetworkChange.RemovePeer change) {
+    public void removePeer(WireGuardChange.RemovePeer change) {
         peer(change, change.key());
         interfaceFor(change).peers.remove(change.key());
     }

@@ -31,20 +31,20 @@ class HandshakePacerTest {
     private final PublicKey peerKey = PrivateKey.generate(new SecureRandom()).publicKey();
     private final HandshakePacer pacer = new HandshakePacer("self");
 
-    private DesiredNetwork desired(boolean initiator) {
+    private DesiredWireGuardState desired(boolean initiator) {
         DesiredPeer peer = initiator
-                ? new DesiredPeer("n", ALLOWED, peerKey, null, ActualNetwork.MAIN, true, ENDPOINT, null, 25)
-                : new DesiredPeer("n", ALLOWED, peerKey, null, ActualNetwork.MAIN, false, null, null, 0);
+                ? new DesiredPeer("n", ALLOWED, peerKey, null, ObservedWireGuardState.MAIN, true, ENDPOINT, null, 25)
+                : new DesiredPeer("n", ALLOWED, peerKey, null, ObservedWireGuardState.MAIN, false, null, null, 0);
         return network(List.of(peer));
     }
 
-    private static DesiredNetwork network(List<DesiredPeer> peers) {
-        InterfaceKey key = new InterfaceKey(PrivateKey.generate(new SecureRandom()), 51820);
-        return new DesiredNetwork(addresses("10.0.0.1"), List.of(), 1420, key, null, peers);
+    private static DesiredWireGuardState network(List<DesiredPeer> peers) {
+        InterfaceKeyAndPort key = new InterfaceKeyAndPort(PrivateKey.generate(new SecureRandom()), 51820);
+        return new DesiredWireGuardState(addresses("10.0.0.1"), List.of(), 1420, key, null, peers);
     }
 
-    private ActualNetwork actual(@Nullable Instant handshake) {
-        return mainOnly(null, Map.of(peerKey, new ActualPeer(ALLOWED, ENDPOINT, 25, handshake, 0, 148)));
+    private ObservedWireGuardState actual(@Nullable Instant handshake) {
+        return mainOnly(null, Map.of(peerKey, new ObservedPeer(ALLOWED, ENDPOINT, 25, handshake, 0, 148)));
     }
 
     private int retriesAt(boolean initiator, @Nullable Instant handshake, long millis) {
@@ -54,12 +54,12 @@ class HandshakePacerTest {
     /** Returns how many handshakes are retried if a second read of the interface shows {@code laterHandshake}. */
     private int retriesAt(
             boolean initiator, @Nullable Instant handshake, @Nullable Instant laterHandshake, long millis) {
-        List<NetworkChange> changes = pacer.retry(
+        List<WireGuardChange> changes = pacer.retry(
                 desired(initiator), actual(handshake), () -> actual(laterHandshake), START.plusMillis(millis));
         if (!changes.isEmpty()) {
             assertEquals(2, changes.size());
-            assertInstanceOf(NetworkChange.RemovePeer.class, changes.get(0));
-            assertInstanceOf(NetworkChange.AddPeer.class, changes.get(1));
+            assertInstanceOf(WireGuardChange.RemovePeer.class, changes.get(0));
+            assertInstanceOf(WireGuardChange.AddPeer.class, changes.get(1));
         }
         return changes.size() / 2;
     }
@@ -106,26 +106,27 @@ class HandshakePacerTest {
     private static DesiredPeer peer(int number) {
         String id = String.format(Locale.ROOT, "n%02d", number);
         Set<Prefix> allowed = Set.of(Prefix.parse("10.0.1." + number + "/32"));
-        return new DesiredPeer(id, allowed, KEYS.get(number), null, ActualNetwork.MAIN, true, ENDPOINT, null, 25);
+        return new DesiredPeer(
+                id, allowed, KEYS.get(number), null, ObservedWireGuardState.MAIN, true, ENDPOINT, null, 25);
     }
 
-    private static DesiredNetwork mesh() {
+    private static DesiredWireGuardState mesh() {
         return network(IntStream.range(0, PEER_COUNT)
                 .mapToObj(HandshakePacerTest::peer)
                 .toList());
     }
 
     /** Returns a state in which all peers are configured and the given ones have completed a handshake. */
-    private static ActualNetwork withHandshakes(Set<Integer> numbers) {
-        Map<PublicKey, ActualPeer> peers = new HashMap<>();
+    private static ObservedWireGuardState withHandshakes(Set<Integer> numbers) {
+        Map<PublicKey, ObservedPeer> peers = new HashMap<>();
         for (int number = 0; number < PEER_COUNT; number++) {
             Instant handshake = numbers.contains(number) ? START : null;
-            peers.put(KEYS.get(number), new ActualPeer(peer(number).allowedIps(), ENDPOINT, 0, handshake, 0, 0));
+            peers.put(KEYS.get(number), new ObservedPeer(peer(number).allowedIps(), ENDPOINT, 0, handshake, 0, 0));
         }
         return mainOnly(null, peers);
     }
 
-    private static Set<Integer> started(DesiredNetwork paced) {
+    private static Set<Integer> started(DesiredWireGuardState paced) {
         return IntStream.range(0, PEER_COUNT)
                 .filter(number -> paced.peers().get(number).keepaliveSeconds() > 0)
                 .boxed()
@@ -170,15 +171,15 @@ class HandshakePacerTest {
 
     @Test
     void pacingChangesOnlyKeepalives() {
-        DesiredNetwork mesh = mesh();
-        DesiredNetwork paced = pacer.pace(mesh, withHandshakes(Set.of()), START);
+        DesiredWireGuardState mesh = mesh();
+        DesiredWireGuardState paced = pacer.pace(mesh, withHandshakes(Set.of()), START);
         assertEquals(
                 mesh.peers(),
                 paced.peers().stream().map(peer -> peer.withKeepalive(25)).toList());
         Set<Integer> all = IntStream.range(0, PEER_COUNT).boxed().collect(Collectors.toSet());
         assertEquals(mesh.peers(), pacer.pace(mesh, withHandshakes(all), START).peers());
         assertFalse(pacer.isWaiting());
-        DesiredNetwork responder = desired(false);
+        DesiredWireGuardState responder = desired(false);
         assertEquals(
                 responder.peers(), pacer.pace(responder, actual(null), START).peers());
     }

@@ -38,8 +38,8 @@ class PrivateKeyTest {
         PrivateKey key = PrivateKey.of(BYTES);
         assertEquals("PrivateKey(…)", key.toString());
         assertEquals(
-                "InterfaceKey[privateKey=PrivateKey(…), listenPort=1, force=false]",
-                new InterfaceKey(key, 1).toString());
+                "InterfaceKeyAndPort[privateKey=PrivateKey(…), listenPort=1, force=false]",
+                new InterfaceKeyAndPort(key, 1).toString());
         assertFalse(Serializable.class.isAssignableFrom(PrivateKey.class));
     }
 

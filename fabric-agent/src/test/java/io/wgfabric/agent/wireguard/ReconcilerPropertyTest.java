@@ -37,14 +37,14 @@ class ReconcilerPropertyTest {
     private static final int MAX_RESTARTS = 200;
 
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
-    private static final List<InterfaceKey> KEYS = keys();
+    private static final List<InterfaceKeyAndPort> KEYS = keys();
 
-    private static List<InterfaceKey> keys() {
-        List<InterfaceKey> keys = new ArrayList<>();
+    private static List<InterfaceKeyAndPort> keys() {
+        List<InterfaceKeyAndPort> keys = new ArrayList<>();
         for (int i = 0; i < 6 * (NODES + 1); i++) {
             byte[] bytes = new byte[PrivateKey.BYTES];
             bytes[2] = (byte) i;
-            keys.add(new InterfaceKey(PrivateKey.of(bytes), 51_000 + i));
+            keys.add(new InterfaceKeyAndPort(PrivateKey.of(bytes), 51_000 + i));
         }
         return keys;
     }
@@ -62,12 +62,12 @@ class ReconcilerPropertyTest {
     }
 
     private static void check(RandomScenario scenario, String context) {
-        DesiredNetwork desired = scenario.desired();
-        ActualNetwork before = scenario.backend.read();
+        DesiredWireGuardState desired = scenario.desired();
+        ObservedWireGuardState before = scenario.backend.read();
         ReconcilePlan plan = Reconciler.reconcile(desired, before, scenario.now);
         assertNothingUnchangedIsRemoved(desired, before, plan, context);
         scenario.backend.apply(plan.changes());
-        ActualNetwork after = scenario.backend.read();
+        ObservedWireGuardState after = scenario.backend.read();
         ReconcilePlan secondPlan = Reconciler.reconcile(desired, after, scenario.now);
         assertEquals(List.of(), secondPlan.changes(), context);
         assertSessionsSurvive(scenario, before, after, context);
@@ -89,10 +89,10 @@ class ReconcilerPropertyTest {
 
     /** Asserts that the agent converges even if it restarts after every change, so no two changes undo each other. */
     private static void assertConvergesWithOneChangePerRestart(
-            RandomScenario scenario, ActualNetwork before, ActualNetwork after, String context) {
+            RandomScenario scenario, ObservedWireGuardState before, ObservedWireGuardState after, String context) {
         FakeWireGuardBackend backend = FakeWireGuardBackend.of(before);
         for (int restart = 0; restart < MAX_RESTARTS; restart++) {
-            List<NetworkChange> changes = Reconciler.reconcile(scenario.desired(), backend.read(), scenario.now)
+            List<WireGuardChange> changes = Reconciler.reconcile(scenario.desired(), backend.read(), scenario.now)
                     .changes();
             if (changes.isEmpty()) {
                 assertEquals(after, backend.read(), context + ", one change per restart");
@@ -107,22 +107,22 @@ class ReconcilerPropertyTest {
     /** Asserts that the next reconcile pass repairs a half-applied change, such as a peer without its allowed IPs. */
     private static void assertRecoversFromTornChange(
             RandomScenario scenario,
-            ActualNetwork before,
-            List<NetworkChange> changes,
+            ObservedWireGuardState before,
+            List<WireGuardChange> changes,
             int index,
-            ActualNetwork after,
+            ObservedWireGuardState after,
             String context) {
         FakeWireGuardBackend backend = FakeWireGuardBackend.of(before);
-        NetworkChange torn = changes.get(index);
-        NetworkChange partial = torn;
-        if (torn instanceof NetworkChange.AddPeer add) {
-            partial = new NetworkChange.AddPeer(
+        WireGuardChange torn = changes.get(index);
+        WireGuardChange partial = torn;
+        if (torn instanceof WireGuardChange.AddPeer add) {
+            partial = new WireGuardChange.AddPeer(
                     add.slot(), new PeerConfig(add.peer().key(), Set.of(), null, 0));
-        } else if (torn instanceof NetworkChange.ReplaceAllowedIps replace) {
-            partial = new NetworkChange.ReplaceAllowedIps(replace.slot(), replace.key(), Set.of());
-        } else if (torn instanceof NetworkChange.SetPrivateKey set) {
+        } else if (torn instanceof WireGuardChange.ReplaceAllowedIps replace) {
+            partial = new WireGuardChange.ReplaceAllowedIps(replace.slot(), replace.key(), Set.of());
+        } else if (torn instanceof WireGuardChange.SetPrivateKey set) {
             List<PeerConfig> firstHalf = set.peers().subList(0, set.peers().size() / 2);
-            partial = new NetworkChange.SetPrivateKey(set.slot(), set.key(), set.listenPort(), firstHalf);
+            partial = new WireGuardChange.SetPrivateKey(set.slot(), set.key(), set.listenPort(), firstHalf);
         }
         backend.apply(changes.subList(0, index));
         backend.apply(List.of(partial));
@@ -132,14 +132,14 @@ class ReconcilerPropertyTest {
     }
 
     private static void assertNothingUnchangedIsRemoved(
-            DesiredNetwork desired, ActualNetwork before, ReconcilePlan plan, String context) {
-        for (NetworkChange change : plan.changes()) {
-            if (change instanceof NetworkChange.RemovePeer remove) {
+            DesiredWireGuardState desired, ObservedWireGuardState before, ReconcilePlan plan, String context) {
+        for (WireGuardChange change : plan.changes()) {
+            if (change instanceof WireGuardChange.RemovePeer remove) {
                 boolean stillDesired = desired.peers().stream()
                         .anyMatch(peer -> Objects.equals(remove.key(), peer.key(remove.slot()))
                                 && peer.psk(remove.slot()) != null);
                 assertFalse(stillDesired, context);
-            } else if (change instanceof NetworkChange.SetPrivateKey set) {
+            } else if (change instanceof WireGuardChange.SetPrivateKey set) {
                 assertNotEquals(set.key().publicKey(), before.slot(set.slot()).publicKey(), context);
             }
         }
@@ -147,15 +147,15 @@ class ReconcilerPropertyTest {
 
     /** Asserts that a live session keeps its handshake time and endpoint if neither end's key changes. */
     private static void assertSessionsSurvive(
-            RandomScenario scenario, ActualNetwork before, ActualNetwork after, String context) {
-        DesiredNetwork desired = scenario.desired();
+            RandomScenario scenario, ObservedWireGuardState before, ObservedWireGuardState after, String context) {
+        DesiredWireGuardState desired = scenario.desired();
         for (int slot = 0; slot < 2; slot++) {
             if (isRekeyed(desired, before, slot)) {
                 continue;
             }
             for (DesiredPeer peer : desired.peers()) {
-                ActualPeer old = entry(before, slot, peer);
-                ActualPeer current = entry(after, slot, peer);
+                ObservedPeer old = entry(before, slot, peer);
+                ObservedPeer current = entry(after, slot, peer);
                 if (old != null && current != null) {
                     assertEquals(old.lastHandshake(), current.lastHandshake(), context);
                 }
@@ -171,8 +171,8 @@ class ReconcilerPropertyTest {
      * where the peer stays, and a missing PSK that is not known.
      */
     private static void assertConnectivityPreserved(
-            RandomScenario scenario, ActualNetwork before, ActualNetwork during, String context) {
-        DesiredNetwork desired = scenario.desired();
+            RandomScenario scenario, ObservedWireGuardState before, ObservedWireGuardState during, String context) {
+        DesiredWireGuardState desired = scenario.desired();
         for (DesiredPeer peer : desired.peers()) {
             for (Prefix prefix : peer.allowedIps()) {
                 int slot = activeSlot(before, prefix);
@@ -188,35 +188,39 @@ class ReconcilerPropertyTest {
         }
     }
 
-    private static boolean isRekeyed(DesiredNetwork desired, ActualNetwork before, int slot) {
-        InterfaceKey key = desired.slot(slot);
+    private static boolean isRekeyed(DesiredWireGuardState desired, ObservedWireGuardState before, int slot) {
+        InterfaceKeyAndPort key = desired.slot(slot);
         return key == null
                 || !key.privateKey().publicKey().equals(before.slot(slot).publicKey());
     }
 
-    private static @Nullable ActualPeer entry(ActualNetwork network, int slot, DesiredPeer peer) {
+    private static @Nullable ObservedPeer entry(ObservedWireGuardState network, int slot, DesiredPeer peer) {
         PublicKey key = peer.key(slot);
         return key == null ? null : network.slot(slot).peers().get(key);
     }
 
-    private static boolean hasPresharedKey(ActualNetwork network, int slot, DesiredPeer peer) {
-        ActualPeer entry = entry(network, slot, peer);
+    private static boolean hasPresharedKey(ObservedWireGuardState network, int slot, DesiredPeer peer) {
+        ObservedPeer entry = entry(network, slot, peer);
         return entry != null && !entry.presharedKey().isNone();
     }
 
-    private static int activeSlot(ActualNetwork network, Prefix prefix) {
-        return network.spare().routes().containsKey(prefix) ? ActualNetwork.SPARE : ActualNetwork.MAIN;
+    private static int activeSlot(ObservedWireGuardState network, Prefix prefix) {
+        return network.spare().routes().containsKey(prefix)
+                ? ObservedWireGuardState.SPARE
+                : ObservedWireGuardState.MAIN;
     }
 
-    private static boolean isLive(ActualNetwork network, int slot, DesiredPeer peer, Prefix prefix, Instant now) {
-        ActualPeer entry = entry(network, slot, peer);
+    private static boolean isLive(
+            ObservedWireGuardState network, int slot, DesiredPeer peer, Prefix prefix, Instant now) {
+        ObservedPeer entry = entry(network, slot, peer);
         return entry != null && entry.isLive(now) && entry.allowedIps().contains(prefix);
     }
 
-    private static void assertMatchesDesired(DesiredNetwork desired, ActualNetwork after, Instant now, String context) {
+    private static void assertMatchesDesired(
+            DesiredWireGuardState desired, ObservedWireGuardState after, Instant now, String context) {
         for (int slot = 0; slot < 2; slot++) {
-            InterfaceKey ownKey = desired.slot(slot);
-            ActualInterface actual = after.slot(slot);
+            InterfaceKeyAndPort ownKey = desired.slot(slot);
+            ObservedInterface actual = after.slot(slot);
             if (ownKey == null && actual.exists()) {
                 assertSpareIsDraining(desired, actual, now, context);
                 continue;
@@ -234,7 +238,7 @@ class ReconcilerPropertyTest {
                 if (ownKey != null && key != null && (psk != null || hasPresharedKey(after, slot, peer))) {
                     expectedPeers.put(key, peer.allowedIps());
                 }
-                ActualPeer entry = key == null ? null : actual.peers().get(key);
+                ObservedPeer entry = key == null ? null : actual.peers().get(key);
                 if (entry != null && psk != null) {
                     assertEquals(psk, entry.presharedKey(), context);
                 }
@@ -250,11 +254,11 @@ class ReconcilerPropertyTest {
 
     /** Asserts that an obsolete WireGuard interface remains only while a cluster member has a live session on it. */
     private static void assertSpareIsDraining(
-            DesiredNetwork desired, ActualInterface slot, Instant now, String context) {
+            DesiredWireGuardState desired, ObservedInterface slot, Instant now, String context) {
         assertTrue(slot.peers().values().stream().anyMatch(entry -> entry.isLive(now)), context);
         Set<Prefix> memberPrefixes = new TreeSet<>();
         desired.peers().forEach(peer -> memberPrefixes.addAll(peer.allowedIps()));
-        for (ActualPeer entry : slot.peers().values()) {
+        for (ObservedPeer entry : slot.peers().values()) {
             assertTrue(entry.allowedIps().stream().anyMatch(memberPrefixes::contains), context);
             assertEquals(0, entry.keepaliveSeconds(), context);
         }
@@ -265,9 +269,9 @@ class ReconcilerPropertyTest {
         private final Random random;
         final FakeWireGuardBackend backend = new FakeWireGuardBackend();
         Instant now = START;
-        private InterfaceKey main = KEYS.get(0);
-        private @Nullable InterfaceKey spare;
-        private int mtu = DesiredNetwork.DEFAULT_MTU;
+        private InterfaceKeyAndPort main = KEYS.get(0);
+        private @Nullable InterfaceKeyAndPort spare;
+        private int mtu = DesiredWireGuardState.DEFAULT_MTU;
         private int address = 1;
         private final Map<String, DesiredPeer> peers = new TreeMap<>();
 
@@ -275,10 +279,10 @@ class ReconcilerPropertyTest {
             this.random = new Random(seed);
         }
 
-        DesiredNetwork desired() {
+        DesiredWireGuardState desired() {
             List<Address> own = addresses("100.64.0." + address, "fd77::" + address);
             List<Prefix> pools = prefixes("100.64.0.0/16", "fd77::/48");
-            return new DesiredNetwork(own, pools, mtu, main, spare, List.copyOf(peers.values()));
+            return new DesiredWireGuardState(own, pools, mtu, main, spare, List.copyOf(peers.values()));
         }
 
         void mutate() {
@@ -371,14 +375,15 @@ class ReconcilerPropertyTest {
             }
             PublicKey unknownPeer = KEYS.get(6 * NODES + 5).privateKey().publicKey();
             switch (random.nextInt(4)) {
-                case 0 -> backend.apply(List.of(new NetworkChange.DeleteInterface(slot)));
-                case 1 -> backend.apply(List.of(new NetworkChange.SetMtu(slot, 1300)));
-                case 2 -> backend.apply(List.of(new NetworkChange.PutRoute(slot, Prefix.parse("100.64.9.9/32"), null)));
+                case 0 -> backend.apply(List.of(new WireGuardChange.DeleteInterface(slot)));
+                case 1 -> backend.apply(List.of(new WireGuardChange.SetMtu(slot, 1300)));
+                case 2 ->
+                    backend.apply(List.of(new WireGuardChange.PutRoute(slot, Prefix.parse("100.64.9.9/32"), null)));
                 default -> {
                     if (!backend.read().slot(slot).peers().containsKey(unknownPeer)) {
                         Set<Prefix> stolenPrefixes = Set.of(Prefix.parse("100.64.1.1/32"));
-                        backend.apply(List.of(
-                                new NetworkChange.AddPeer(slot, new PeerConfig(unknownPeer, stolenPrefixes, null, 0))));
+                        backend.apply(List.of(new WireGuardChange.AddPeer(
+                                slot, new PeerConfig(unknownPeer, stolenPrefixes, null, 0))));
                     }
                 }
             }

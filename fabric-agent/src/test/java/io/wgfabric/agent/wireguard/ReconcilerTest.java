@@ -26,19 +26,19 @@ class ReconcilerTest {
     private static final Set<Prefix> PEER_IPS = Set.of(PEER_V4, PEER_V6);
     private static final Endpoint ENDPOINT_A = Endpoint.parse("192.0.2.2:51820");
     private static final Endpoint ENDPOINT_B = Endpoint.parse("198.51.100.2:4000");
-    private static final InterfaceKey MAIN = key(1, 51820);
-    private static final InterfaceKey NEXT_MAIN = key(2, 51820);
-    private static final InterfaceKey SPARE = key(3, 51821);
+    private static final InterfaceKeyAndPort MAIN = key(1, 51820);
+    private static final InterfaceKeyAndPort NEXT_MAIN = key(2, 51820);
+    private static final InterfaceKeyAndPort SPARE = key(3, 51821);
     private static final PublicKey PEER_MAIN = key(4, 1).privateKey().publicKey();
     private static final PublicKey PEER_SPARE = key(5, 1).privateKey().publicKey();
     private static final PublicKey PEER_NEXT = key(6, 1).privateKey().publicKey();
 
     private final FakeWireGuardBackend backend = new FakeWireGuardBackend();
 
-    private static InterfaceKey key(int seed, int port) {
+    private static InterfaceKeyAndPort key(int seed, int port) {
         byte[] bytes = new byte[PrivateKey.BYTES];
         bytes[1] = (byte) seed;
-        return new InterfaceKey(PrivateKey.of(bytes), port);
+        return new InterfaceKeyAndPort(PrivateKey.of(bytes), port);
     }
 
     private static DesiredPeer asInitiator(int slot, PublicKey main) {
@@ -49,20 +49,21 @@ class ReconcilerTest {
         return new DesiredPeer("b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, false, ENDPOINT_A, ENDPOINT_B, 25);
     }
 
-    private static DesiredNetwork network(InterfaceKey main, @Nullable InterfaceKey spare, DesiredPeer... peers) {
+    private static DesiredWireGuardState network(
+            InterfaceKeyAndPort main, @Nullable InterfaceKeyAndPort spare, DesiredPeer... peers) {
         List<Address> addresses = List.of(V4, Address.parse("fd77::1"));
         List<Prefix> pools = List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77::/48"));
-        return new DesiredNetwork(addresses, pools, 1420, main, spare, List.of(peers));
+        return new DesiredWireGuardState(addresses, pools, 1420, main, spare, List.of(peers));
     }
 
-    private ReconcilePlan apply(DesiredNetwork desired) {
+    private ReconcilePlan apply(DesiredWireGuardState desired) {
         ReconcilePlan plan = Reconciler.reconcile(desired, backend.read(), NOW);
         backend.apply(plan.changes());
         return plan;
     }
 
-    private ActualPeer peer(int slot, PublicKey key) {
-        ActualPeer peer = backend.read().slot(slot).peers().get(key);
+    private ObservedPeer peer(int slot, PublicKey key) {
+        ObservedPeer peer = backend.read().slot(slot).peers().get(key);
         assertNotNull(peer);
         return peer;
     }
@@ -83,19 +84,19 @@ class ReconcilerTest {
         assertEquals(25, peer(0, PEER_MAIN).keepaliveSeconds());
         backend.tearDown();
         apply(network(MAIN, null, asResponder(0)));
-        assertEquals(new ActualPeer(PEER_IPS, null, 0, null, 0, 0), peer(0, PEER_MAIN));
+        assertEquals(new ObservedPeer(PEER_IPS, null, 0, null, 0, 0), peer(0, PEER_MAIN));
     }
 
     @Test
     void keepsEndpointOfLiveSession() {
         apply(network(MAIN, null, asInitiator(0, PEER_MAIN)));
-        backend.apply(List.of(new NetworkChange.SetEndpoint(0, PEER_MAIN, ENDPOINT_B)));
+        backend.apply(List.of(new WireGuardChange.SetEndpoint(0, PEER_MAIN, ENDPOINT_B)));
         backend.handshake(0, PEER_MAIN, RECENTLY);
         assertEquals(
                 List.of(), apply(network(MAIN, null, asInitiator(0, PEER_MAIN))).changes());
         backend.handshake(0, PEER_MAIN, LONG_AGO);
         assertEquals(
-                List.of(new NetworkChange.SetEndpoint(0, PEER_MAIN, ENDPOINT_A)),
+                List.of(new WireGuardChange.SetEndpoint(0, PEER_MAIN, ENDPOINT_A)),
                 apply(network(MAIN, null, asInitiator(0, PEER_MAIN))).changes());
     }
 
@@ -104,7 +105,7 @@ class ReconcilerTest {
         apply(network(MAIN, null, asInitiator(0, PEER_MAIN)));
         PeerConfig added = new PeerConfig(PEER_NEXT, PEER_IPS, ENDPOINT_A, 25);
         assertEquals(
-                List.of(new NetworkChange.AddPeer(0, added), new NetworkChange.RemovePeer(0, PEER_MAIN)),
+                List.of(new WireGuardChange.AddPeer(0, added), new WireGuardChange.RemovePeer(0, PEER_MAIN)),
                 apply(network(MAIN, null, asInitiator(0, PEER_NEXT))).changes());
     }
 
@@ -116,10 +117,10 @@ class ReconcilerTest {
         DesiredPeer more = new DesiredPeer("c", Set.of(PEER_V6), PEER_NEXT, null, 0, false, null, null, 0);
         apply(network(MAIN, null, both, none));
         assertEquals(
-                List.of(new NetworkChange.AddAllowedIps(0, PEER_NEXT, Set.of(PEER_V6), Set.of(PEER_V6))),
+                List.of(new WireGuardChange.AddAllowedIps(0, PEER_NEXT, Set.of(PEER_V6), Set.of(PEER_V6))),
                 apply(network(MAIN, null, less, more)).changes());
         assertEquals(
-                List.of(new NetworkChange.ReplaceAllowedIps(0, PEER_NEXT, Set.of())),
+                List.of(new WireGuardChange.ReplaceAllowedIps(0, PEER_NEXT, Set.of())),
                 apply(network(MAIN, null, less, none)).changes());
     }
 
@@ -127,17 +128,17 @@ class ReconcilerTest {
     void migratesPeerAfterHandshakeOnTargetInterface() {
         apply(network(MAIN, SPARE, asInitiator(0, PEER_MAIN)));
         backend.handshake(0, PEER_MAIN, RECENTLY);
-        DesiredNetwork moved = network(MAIN, SPARE, asInitiator(1, PEER_MAIN));
+        DesiredWireGuardState moved = network(MAIN, SPARE, asInitiator(1, PEER_MAIN));
         assertEquals(
-                List.of(new NetworkChange.SetKeepalive(1, PEER_SPARE, 25)),
+                List.of(new WireGuardChange.SetKeepalive(1, PEER_SPARE, 25)),
                 apply(moved).changes());
         assertEquals(new ReconcilePlan(List.of(), Set.of("b")), apply(moved));
         backend.handshake(1, PEER_SPARE, NOW);
         assertEquals(
                 List.of(
-                        new NetworkChange.SetKeepalive(0, PEER_MAIN, 0),
-                        new NetworkChange.PutRoute(1, PEER_V4, V4),
-                        new NetworkChange.PutRoute(1, PEER_V6, Address.parse("fd77::1"))),
+                        new WireGuardChange.SetKeepalive(0, PEER_MAIN, 0),
+                        new WireGuardChange.PutRoute(1, PEER_V4, V4),
+                        new WireGuardChange.PutRoute(1, PEER_V6, Address.parse("fd77::1"))),
                 apply(moved).changes());
         assertTrue(apply(moved).isConverged());
     }
@@ -173,7 +174,7 @@ class ReconcilerTest {
         ReconcilePlan plan = apply(network(NEXT_MAIN, SPARE, asInitiator(1, PEER_MAIN)));
         PeerConfig recreated = new PeerConfig(PEER_MAIN, PEER_IPS, ENDPOINT_A, 0);
         assertEquals(
-                List.of(new NetworkChange.SetPrivateKey(0, NEXT_MAIN.privateKey(), 51820, List.of(recreated))),
+                List.of(new WireGuardChange.SetPrivateKey(0, NEXT_MAIN.privateKey(), 51820, List.of(recreated))),
                 plan.changes());
         assertEquals(null, peer(0, PEER_MAIN).lastHandshake());
     }
@@ -182,7 +183,7 @@ class ReconcilerTest {
     void migratesBackOnlyAfterHandshakeWithNewKey() {
         moveToSpare();
         apply(network(NEXT_MAIN, SPARE, asInitiator(1, PEER_MAIN)));
-        DesiredNetwork backOnMain = network(NEXT_MAIN, SPARE, asInitiator(0, PEER_MAIN));
+        DesiredWireGuardState backOnMain = network(NEXT_MAIN, SPARE, asInitiator(0, PEER_MAIN));
         apply(backOnMain);
         assertEquals(new ReconcilePlan(List.of(), Set.of("b")), apply(backOnMain));
         assertEquals(2, backend.read().spare().routes().size());
@@ -196,7 +197,7 @@ class ReconcilerTest {
     void defersKeyChangeUntilPeersHaveMigrated() {
         apply(network(MAIN, SPARE, asInitiator(0, PEER_MAIN)));
         backend.handshake(0, PEER_MAIN, RECENTLY);
-        DesiredNetwork tooEarly = network(NEXT_MAIN, SPARE, asInitiator(1, PEER_MAIN));
+        DesiredWireGuardState tooEarly = network(NEXT_MAIN, SPARE, asInitiator(1, PEER_MAIN));
         apply(tooEarly);
         assertEquals(new ReconcilePlan(List.of(), Set.of("b")), apply(tooEarly));
         assertEquals(MAIN.privateKey().publicKey(), backend.read().main().publicKey());
@@ -211,7 +212,7 @@ class ReconcilerTest {
         moveToSpare();
         backend.handshake(0, PEER_MAIN, LONG_AGO);
         DesiredPeer onMain = new DesiredPeer("b", PEER_IPS, PEER_MAIN, null, 0, true, ENDPOINT_A, null, 25);
-        DesiredNetwork withoutSpare = network(MAIN, null, onMain);
+        DesiredWireGuardState withoutSpare = network(MAIN, null, onMain);
         apply(withoutSpare);
         assertEquals(new ReconcilePlan(List.of(), Set.of("b")), apply(withoutSpare));
         assertTrue(backend.read().spare().exists());
@@ -231,7 +232,7 @@ class ReconcilerTest {
     @Test
     void removesFormerMemberFromDrainingSpare() {
         moveToSpare();
-        assertTrue(apply(network(MAIN, null)).changes().contains(new NetworkChange.RemovePeer(1, PEER_SPARE)));
+        assertTrue(apply(network(MAIN, null)).changes().contains(new WireGuardChange.RemovePeer(1, PEER_SPARE)));
         assertFalse(backend.read().spare().exists());
     }
 
@@ -239,7 +240,7 @@ class ReconcilerTest {
     void forcedKeyChangeDoesNotWaitForMigration() {
         apply(network(MAIN, SPARE, asInitiator(0, PEER_MAIN)));
         backend.handshake(0, PEER_MAIN, RECENTLY);
-        InterfaceKey forced = new InterfaceKey(NEXT_MAIN.privateKey(), NEXT_MAIN.listenPort(), true);
+        InterfaceKeyAndPort forced = new InterfaceKeyAndPort(NEXT_MAIN.privateKey(), NEXT_MAIN.listenPort(), true);
         apply(network(forced, SPARE, asInitiator(1, PEER_MAIN)));
         assertEquals(NEXT_MAIN.privateKey().publicKey(), backend.read().main().publicKey());
         assertTrue(apply(network(forced, SPARE, asInitiator(1, PEER_MAIN))).isConverged());
@@ -248,7 +249,7 @@ class ReconcilerTest {
     @Test
     void recreatesDeletedInterface() {
         apply(network(MAIN, null, asInitiator(0, PEER_MAIN)));
-        ActualNetwork before = backend.read();
+        ObservedWireGuardState before = backend.read();
         backend.tearDown();
         apply(network(MAIN, null, asInitiator(0, PEER_MAIN)));
         assertEquals(before, backend.read());
@@ -285,11 +286,11 @@ class ReconcilerTest {
         apply(network(MAIN, null, withPsks(0, testPsk(1), PresharedKey.NONE)));
         backend.handshake(0, PEER_MAIN, RECENTLY);
         ReconcilePlan plan = apply(network(MAIN, null, withPsks(0, testPsk(2), PresharedKey.NONE)));
-        assertEquals(List.of(new NetworkChange.SetPresharedKey(0, PEER_MAIN, testPsk(2))), plan.changes());
+        assertEquals(List.of(new WireGuardChange.SetPresharedKey(0, PEER_MAIN, testPsk(2))), plan.changes());
         assertEquals(RECENTLY, peer(0, PEER_MAIN).lastHandshake());
-        backend.apply(List.of(new NetworkChange.SetPresharedKey(0, PEER_MAIN, PresharedKey.NONE)));
+        backend.apply(List.of(new WireGuardChange.SetPresharedKey(0, PEER_MAIN, PresharedKey.NONE)));
         plan = apply(network(MAIN, null, withPsks(0, testPsk(2), PresharedKey.NONE)));
-        assertEquals(List.of(new NetworkChange.SetPresharedKey(0, PEER_MAIN, testPsk(2))), plan.changes());
+        assertEquals(List.of(new WireGuardChange.SetPresharedKey(0, PEER_MAIN, testPsk(2))), plan.changes());
     }
 
     @Test
@@ -324,8 +325,8 @@ class ReconcilerTest {
         assertEquals(
                 new ReconcilePlan(List.of(), Set.of()),
                 apply(network(MAIN, null, withPsks(0, null, PresharedKey.NONE))));
-        backend.apply(List.of(new NetworkChange.SetPresharedKey(0, PEER_MAIN, PresharedKey.NONE)));
+        backend.apply(List.of(new WireGuardChange.SetPresharedKey(0, PEER_MAIN, PresharedKey.NONE)));
         ReconcilePlan plan = apply(network(MAIN, null, withPsks(0, null, PresharedKey.NONE)));
-        assertEquals(new ReconcilePlan(List.of(new NetworkChange.RemovePeer(0, PEER_MAIN)), Set.of("b")), plan);
+        assertEquals(new ReconcilePlan(List.of(new WireGuardChange.RemovePeer(0, PEER_MAIN)), Set.of("b")), plan);
     }
 }

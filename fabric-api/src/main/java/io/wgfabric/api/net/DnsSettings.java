@@ -1,6 +1,6 @@
 package io.wgfabric.api.net;
 
-import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.TemplatedMessage;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 public record DnsSettings(
         String domain, List<DnsRecord> records, @Nullable List<Upstream> upstreams) {
     /** The error for an invalid domain. It is hashed into the replicated state, like any rejection message. */
-    public static final Message INVALID_DOMAIN =
-            Message.of("invalid domain: expected a name such as fabric.internal, of at most 128 characters");
+    public static final TemplatedMessage INVALID_DOMAIN =
+            TemplatedMessage.of("invalid domain: expected a name such as fabric.internal, of at most 128 characters");
 
     private static final Pattern DOMAIN_PATTERN =
             Pattern.compile("(?=.{1,128}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*");

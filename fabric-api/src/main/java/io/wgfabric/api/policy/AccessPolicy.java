@@ -1,7 +1,7 @@
 package io.wgfabric.api.policy;
 
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.PortRange;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *     null, in which case {@link #tests()} is empty
  */
 public record AccessPolicy(
-        @Nullable SortedMap<String, List<Selector>> groups,
+        @Nullable SortedMap<String, List<PolicySelector>> groups,
         List<AccessRule> rules,
         @Nullable List<AccessTest> tests) {
 
@@ -38,8 +38,8 @@ public record AccessPolicy(
      * @param deny ports that must all be denied; null for none
      */
     public record AccessTest(
-            Selector from,
-            Selector to,
+            PolicySelector from,
+            PolicySelector to,
             @Nullable List<PortRange> allow,
             @Nullable List<PortRange> deny) {
         public AccessTest {
@@ -54,8 +54,8 @@ public record AccessPolicy(
         tests = tests == null || tests.isEmpty() ? null : List.copyOf(tests);
     }
 
-    private static SortedMap<String, List<Selector>> copy(SortedMap<String, List<Selector>> groups) {
-        SortedMap<String, List<Selector>> copy = new TreeMap<>();
+    private static SortedMap<String, List<PolicySelector>> copy(SortedMap<String, List<PolicySelector>> groups) {
+        SortedMap<String, List<PolicySelector>> copy = new TreeMap<>();
         groups.forEach((name, members) -> copy.put(name, List.copyOf(members)));
         return copy;
     }
@@ -67,27 +67,27 @@ public record AccessPolicy(
      * <p>The state machine hashes these messages into the replicated state, so changing them requires a new feature
      * level.
      */
-    public Optional<Message> validationError() {
+    public Optional<TemplatedMessage> validationError() {
         if (rules.size() > Limits.MAX_POLICY_RULES || tests().size() > Limits.MAX_POLICY_TESTS) {
-            return Optional.of(Message.of(
+            return Optional.of(TemplatedMessage.of(
                     "a policy can have at most %s rules and %s tests; use groups and tags to combine them",
                     Limits.MAX_POLICY_RULES, Limits.MAX_POLICY_TESTS));
         }
-        SortedMap<String, List<Selector>> definedGroups = groups == null ? Collections.emptySortedMap() : groups;
+        SortedMap<String, List<PolicySelector>> definedGroups = groups == null ? Collections.emptySortedMap() : groups;
         for (String name : definedGroups.keySet()) {
             if (!isValidGroupName(name)) {
-                return Optional.of(
-                        Message.of("invalid group name '%s': use a-z, 0-9, _ and -, and start with a letter", name));
+                return Optional.of(TemplatedMessage.of(
+                        "invalid group name '%s': use a-z, 0-9, _ and -, and start with a letter", name));
             }
-            if (definedGroups.get(name).stream().anyMatch(member -> member.kind() == Selector.Kind.GROUP)) {
-                return Optional.of(
-                        Message.of("group %s contains another group; list that group's members instead", name));
+            if (definedGroups.get(name).stream().anyMatch(member -> member.kind() == PolicySelector.Kind.GROUP)) {
+                return Optional.of(TemplatedMessage.of(
+                        "group %s contains another group; list that group's members instead", name));
             }
         }
-        Optional<Message> undefinedGroupError = selectors()
+        Optional<TemplatedMessage> undefinedGroupError = selectors()
                 .filter(selector ->
-                        selector.kind() == Selector.Kind.GROUP && !definedGroups.containsKey(selector.value()))
-                .map(selector -> Message.of(
+                        selector.kind() == PolicySelector.Kind.GROUP && !definedGroups.containsKey(selector.value()))
+                .map(selector -> TemplatedMessage.of(
                         "group %s is not defined in this policy; write node:%s for a node, or tag:%s for a tag",
                         selector, selector, selector))
                 .findFirst();
@@ -96,17 +96,18 @@ public record AccessPolicy(
         }
         for (AccessRule rule : rules) {
             if (rule.from().isEmpty() || rule.to().isEmpty()) {
-                return Optional.of(Message.of("a rule must have a source and a destination; use * for all nodes"));
+                return Optional.of(
+                        TemplatedMessage.of("a rule must have a source and a destination; use * for all nodes"));
             }
-            if (rule.from().contains(Selector.INTERNET)) {
-                return Optional.of(Message.of(
+            if (rule.from().contains(PolicySelector.INTERNET)) {
+                return Optional.of(TemplatedMessage.of(
                         "'internet' cannot be the source of a rule, because the fabric accepts no connections from"
                                 + " the internet"));
             }
         }
         long selectorCount = rules.stream()
                 .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))
-                .mapToLong(selector -> selector.kind() == Selector.Kind.GROUP
+                .mapToLong(selector -> selector.kind() == PolicySelector.Kind.GROUP
                         ? definedGroups
                                 .getOrDefault(selector.value(), List.of())
                                 .size()
@@ -114,14 +115,14 @@ public record AccessPolicy(
                 .sum();
         return selectorCount <= Limits.MAX_POLICY_SELECTORS
                 ? Optional.empty()
-                : Optional.of(Message.of(
+                : Optional.of(TemplatedMessage.of(
                         "after expanding groups, this policy lists %s nodes, tags and subnets, but the limit is %s;"
                                 + " use tags for large groups",
                         selectorCount, Limits.MAX_POLICY_SELECTORS));
     }
 
     /** Returns all selectors that appear in the rules, tests and groups. */
-    public Stream<Selector> selectors() {
+    public Stream<PolicySelector> selectors() {
         return Stream.of(
                         rules.stream().flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream())),
                         tests().stream().flatMap(test -> Stream.of(test.from(), test.to())),
@@ -133,7 +134,7 @@ public record AccessPolicy(
 
     private static boolean isValidGroupName(String name) {
         try {
-            return Selector.parse(name).kind() == Selector.Kind.GROUP;
+            return PolicySelector.parse(name).kind() == PolicySelector.Kind.GROUP;
         } catch (IllegalArgumentException e) {
             return false;
         }
@@ -149,12 +150,12 @@ public record AccessPolicy(
     }
 
     /** Returns the given selectors with every group replaced by its members. */
-    public List<Selector> expandGroups(List<Selector> selectors) {
+    public List<PolicySelector> expandGroups(List<PolicySelector> selectors) {
         if (groups == null) {
             return selectors;
         }
         return selectors.stream()
-                .flatMap(selector -> selector.kind() == Selector.Kind.GROUP
+                .flatMap(selector -> selector.kind() == PolicySelector.Kind.GROUP
                         ? groups.getOrDefault(selector.value(), List.of()).stream()
                         : Stream.of(selector))
                 .distinct()

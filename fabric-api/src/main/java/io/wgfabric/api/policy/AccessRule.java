@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
  * @param ports the allowed ports; null or empty for all ports and protocols
  */
 public record AccessRule(
-        List<Selector> from, List<Selector> to, @Nullable List<PortRange> ports) {
+        List<PolicySelector> from,
+        List<PolicySelector> to,
+        @Nullable List<PortRange> ports) {
     public AccessRule {
         from = List.copyOf(from);
         to = List.copyOf(to);

@@ -4,7 +4,7 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
-import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.wire.ApiResponses.PolicyImpact;
 import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
@@ -50,7 +50,7 @@ public final class AccessPolicyCommand {
             name = "set",
             description = "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
             footer = "  fabric policy set policy.yaml")
-    static final class SetCommand extends ApiCommand {
+    static final class SetCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/POLICY.md.")
         private Path file = Path.of("");
 
@@ -82,7 +82,7 @@ public final class AccessPolicyCommand {
             name = "test",
             description = "Run a policy's tests and show its impact without applying it.",
             footer = "  fabric policy test policy.yaml")
-    static final class TestCommand extends ApiCommand {
+    static final class TestCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/POLICY.md.")
         private Path file = Path.of("");
 
@@ -105,7 +105,7 @@ public final class AccessPolicyCommand {
             description = "Show the active access policy in the format of 'fabric policy"
                     + " set', and any nodes that do not enforce it.",
             footer = "  fabric policy show > policy.yaml")
-    static final class ShowCommand extends ApiCommand {
+    static final class ShowCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             Response<PolicyResponse> response = client.api().getPolicy();
@@ -129,7 +129,7 @@ public final class AccessPolicyCommand {
             name = "explain",
             description = "Show whether a connection is allowed, and by which rule.",
             footer = {"  fabric policy explain web-1 db-1 tcp/5432", "  fabric policy explain web-1 192.168.7.9 icmp"})
-    static final class ExplainCommand extends ApiCommand {
+    static final class ExplainCommand extends AbstractApiCommand {
         @Parameters(index = "0", paramLabel = "FROM", description = "Source: a node name, ID or address.")
         private String from = "";
 
@@ -158,7 +158,7 @@ public final class AccessPolicyCommand {
             name = "history",
             description = "List recent versions of the access policy. The last one is active.",
             footer = "  fabric policy history")
-    static final class HistoryCommand extends ApiCommand {
+    static final class HistoryCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             printer.print(client.api().listPolicyVersions(), versions -> {
@@ -179,7 +179,7 @@ public final class AccessPolicyCommand {
             description = "Restore an earlier access policy as a new version.",
             footer = {"  fabric policy revert", "  fabric policy revert 0      remove the policy and allow all traffic"
             })
-    static final class RevertCommand extends ApiCommand {
+    static final class RevertCommand extends AbstractApiCommand {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "VERSION",

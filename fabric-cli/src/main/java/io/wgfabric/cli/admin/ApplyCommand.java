@@ -7,7 +7,7 @@ import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.YamlCodec;
-import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.ApiResponses.SessionInfo;
 import io.wgfabric.core.wire.TokenInfo.CreateTokenResponse;
@@ -36,7 +36,7 @@ import tools.jackson.databind.JsonNode;
             "  fabric apply fabric.yaml --dry-run        show the plan without applying it",
             "  fabric apply fabric.yaml --secrets new    write new secrets to ./new",
         })
-public final class ApplyCommand extends ApiCommand {
+public final class ApplyCommand extends AbstractApiCommand {
     @Parameters(
             paramLabel = "FILE",
             description = "Configuration file in YAML or JSON, as written by 'fabric export'. See docs/APPLY.md.")
@@ -60,9 +60,9 @@ public final class ApplyCommand extends ApiCommand {
     @Override
     protected void run() throws IOException {
         ClusterConfig desired = ClusterConfig.read(file);
-        ApplyPlan plan = new ApplyPlan(new ClusterConfigSnapshot(client.api()), desired);
-        List<ApplyPlan.Step> steps = plan.steps();
-        List<String> lines = steps.stream().map(ApplyPlan.Step::text).toList();
+        ConfigChangePlan plan = new ConfigChangePlan(new LiveClusterConfig(client.api()), desired);
+        List<ConfigChangePlan.Step> steps = plan.steps();
+        List<String> lines = steps.stream().map(ConfigChangePlan.Step::text).toList();
         if (printer.isTable()) {
             lines.forEach(printer.out()::println);
             plan.notes().forEach(note -> printer.out().println("! " + note));
@@ -95,7 +95,7 @@ public final class ApplyCommand extends ApiCommand {
                                 + (files.isEmpty() ? "" : " New secrets: " + String.join(", ", files)) + "\n");
     }
 
-    private static String formatChangeCount(List<ApplyPlan.Step> steps) {
+    private static String formatChangeCount(List<ConfigChangePlan.Step> steps) {
         return steps.size() + (steps.size() == 1 ? " change" : " changes");
     }
 
@@ -127,16 +127,16 @@ public final class ApplyCommand extends ApiCommand {
         }
     }
 
-    private void prepareSecretsDir(List<ApplyPlan.Step> steps) throws IOException {
-        if (steps.stream().allMatch(ApplyPlan.RequestStep.class::isInstance)) {
+    private void prepareSecretsDir(List<ConfigChangePlan.Step> steps) throws IOException {
+        if (steps.stream().allMatch(ConfigChangePlan.RequestStep.class::isInstance)) {
             return;
         }
         if (secretsDir == null) {
             throw new IllegalArgumentException(
                     "the plan creates tokens or credentials; specify a directory for them with --secrets DIR");
         }
-        for (ApplyPlan.Step step : steps) {
-            if (step instanceof ApplyPlan.CreateOperatorStep create && Files.exists(credentialFile(create))) {
+        for (ConfigChangePlan.Step step : steps) {
+            if (step instanceof ConfigChangePlan.CreateOperatorStep create && Files.exists(credentialFile(create))) {
                 throw new IOException(credentialFile(create) + " already exists; move it or choose another directory");
             }
         }
@@ -145,20 +145,20 @@ public final class ApplyCommand extends ApiCommand {
         }
     }
 
-    private Path credentialFile(ApplyPlan.CreateOperatorStep create) {
+    private Path credentialFile(ConfigChangePlan.CreateOperatorStep create) {
         String name = URLEncoder.encode(create.name(), StandardCharsets.UTF_8).replace("+", "%20");
         return Objects.requireNonNull(secretsDir).resolve(name + ".json");
     }
 
-    private Optional<Path> execute(ApplyPlan.Step step) throws IOException {
-        if (step instanceof ApplyPlan.CreateOperatorStep create) {
+    private Optional<Path> execute(ConfigChangePlan.Step step) throws IOException {
+        if (step instanceof ConfigChangePlan.CreateOperatorStep create) {
             var unused = OperatorCommand.create(client.api(), create.name(), create.access(), credentialFile(create));
             return Optional.of(credentialFile(create));
         }
-        if (step instanceof ApplyPlan.CreateTokenStep create) {
+        if (step instanceof ConfigChangePlan.CreateTokenStep create) {
             return Optional.of(createToken(create.request()));
         }
-        ((ApplyPlan.RequestStep) step).request().accept(client.api());
+        ((ConfigChangePlan.RequestStep) step).request().accept(client.api());
         return Optional.empty();
     }
 
@@ -183,10 +183,10 @@ public final class ApplyCommand extends ApiCommand {
             description =
                     "Print the cluster configuration in the format of 'fabric apply'. The output contains no secrets.",
             footer = "  fabric export > fabric.yaml")
-    public static final class ExportCommand extends ApiCommand {
+    public static final class ExportCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            JsonNode cluster = ClusterConfig.toTree(new ClusterConfigSnapshot(client.api()).export());
+            JsonNode cluster = ClusterConfig.toTree(new LiveClusterConfig(client.api()).export());
             printer.print(cluster, () -> YamlCodec.format(cluster));
         }
     }

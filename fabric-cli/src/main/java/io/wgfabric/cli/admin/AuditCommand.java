@@ -3,7 +3,7 @@ package io.wgfabric.cli.admin;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
-import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.AuditVerifier;
 import io.wgfabric.core.codec.Json;
@@ -43,7 +43,7 @@ import tools.jackson.databind.node.ObjectNode;
             "  fabric audit --verify --file audit.jsonl"
         })
 @Subcommands(AuditCommand.ExportCommand.class)
-public final class AuditCommand extends ApiCommand {
+public final class AuditCommand extends AbstractApiCommand {
     private static final long POLL_INTERVAL_MILLIS = 1_000;
 
     /** The number of failed requests in a row after which {@code fabric audit --follow} gives up. */
@@ -225,7 +225,7 @@ public final class AuditCommand extends ApiCommand {
             name = "export",
             description = "Verify all retained audit entries and write them to a file as JSON Lines.",
             footer = "  fabric audit export audit.jsonl")
-    static final class ExportCommand extends ApiCommand {
+    static final class ExportCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "FILE", description = "Output file. Must not exist.")
         private Path file = Path.of("");
 

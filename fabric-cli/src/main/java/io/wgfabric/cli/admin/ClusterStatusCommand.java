@@ -5,7 +5,7 @@ import static io.wgfabric.cli.output.TableCellFormatter.text;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.WatchOption;
-import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
 import io.wgfabric.core.wire.StatusResponse.RaftInfo;
@@ -23,7 +23,7 @@ import picocli.CommandLine.Mixin;
         name = "status",
         description = "Show a summary of the cluster, as seen by the manager that responds.",
         footer = {"  fabric status", "  fabric status --watch", "  fabric status -o json"})
-public final class ClusterStatusCommand extends ApiCommand {
+public final class ClusterStatusCommand extends AbstractApiCommand {
     @Mixin
     private WatchOption watchOption = new WatchOption();
 

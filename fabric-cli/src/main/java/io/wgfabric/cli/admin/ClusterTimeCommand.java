@@ -2,7 +2,7 @@ package io.wgfabric.cli.admin;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.output.TableCellFormatter;
-import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.wire.ApiResponses.SetTimeResponse;
 import io.wgfabric.core.wire.ClusterTimeInfo;
@@ -23,7 +23,7 @@ public final class ClusterTimeCommand {
             name = "show",
             description = "Compare the time stored in the cluster state with the managers' clocks.",
             footer = "  fabric time show -o json")
-    static final class ShowCommand extends ApiCommand {
+    static final class ShowCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             Response<StatusResponse> response = client.api().getStatus();
@@ -49,7 +49,7 @@ public final class ClusterTimeCommand {
                         + " and keep their duration. Requires the admin role."
             },
             footer = "  fabric time set")
-    static final class SetCommand extends ApiCommand {
+    static final class SetCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             printer.print(client.api().resetTime(), SetCommand::format);

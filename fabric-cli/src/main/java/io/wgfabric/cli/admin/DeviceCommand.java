@@ -12,15 +12,15 @@ import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
-import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.NodeNameCompleter;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.storage.AtomicFiles;
-import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
-import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
-import io.wgfabric.core.wire.DeviceMessages.DeviceImportRequest;
-import io.wgfabric.core.wire.DeviceMessages.GatewayList;
-import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.core.wire.DeviceApiMessages.AddDeviceRequest;
+import io.wgfabric.core.wire.DeviceApiMessages.DeviceConfig;
+import io.wgfabric.core.wire.DeviceApiMessages.DeviceImportRequest;
+import io.wgfabric.core.wire.DeviceApiMessages.GatewayList;
+import io.wgfabric.core.wire.DeviceApiMessages.SetGatewaysRequest;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.NodeInfo.DeviceState;
 import io.wgfabric.manager.client.Response;
@@ -66,7 +66,7 @@ public final class DeviceCommand {
                 "  fabric device add laptop-1 --out office.conf --tag staff --ttl 90d",
                 "  fabric device add shop-7 --platform openwrt --route 192.168.7.0/24"
             })
-    static final class AddCommand extends ApiCommand {
+    static final class AddCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "NAME", description = "Device name, e.g. phone-1.")
         private String name = "";
 
@@ -212,7 +212,7 @@ public final class DeviceCommand {
             aliases = "ls",
             description = "List devices. Use 'fabric node' to tag, rename or quarantine them.",
             footer = "  fabric device list")
-    static final class ListCommand extends ApiCommand {
+    static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             printer.print(client.api().listDevices(), ListCommand::table);
@@ -243,7 +243,7 @@ public final class DeviceCommand {
             aliases = "rm",
             description = "Permanently remove a device and revoke the join token that it used.",
             footer = "  fabric device remove phone-1")
-    static final class RemoveCommand extends ApiCommand {
+    static final class RemoveCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "DEVICE", description = "Device name or ID.")
         private String device = "";
 
@@ -270,7 +270,7 @@ public final class DeviceCommand {
             description = "Show or set the gateways: the nodes that devices without an agent connect"
                     + " to. Initially the managers are the gateways.",
             footer = {"  fabric device gateways", "  fabric device gateways gw-1 gw-2 --host vpn.example.org"})
-    static final class GatewaysCommand extends ApiCommand {
+    static final class GatewaysCommand extends AbstractApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -328,7 +328,7 @@ public final class DeviceCommand {
             description = "Migrate an existing WireGuard server into the cluster. Its"
                     + " peers become devices and keep their configurations.",
             footer = "  fabric device import /etc/wireguard/wg0.conf --gateway gw-1")
-    static final class ImportCommand extends ApiCommand {
+    static final class ImportCommand extends AbstractApiCommand {
         private static final int MAX_BYTES = 4 << 20;
 
         private static final int BATCH_SIZE = 150;

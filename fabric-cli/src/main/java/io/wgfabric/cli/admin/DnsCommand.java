@@ -7,7 +7,7 @@ import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
-import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.wire.ApiResponses.DnsNameInfo;
 import io.wgfabric.manager.client.FabricClient;
@@ -36,7 +36,7 @@ public final class DnsCommand {
             aliases = "ls",
             description = "List all DNS names. Each resolves with or without the cluster domain.",
             footer = "  fabric dns list -o json")
-    static final class ListCommand extends ApiCommand {
+    static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             printer.print(client.api().getDns(), dns -> {
@@ -57,7 +57,7 @@ public final class DnsCommand {
             name = "add",
             description = "Add a DNS record. The name must not belong to a node, and may have multiple addresses.",
             footer = {"  fabric dns add db A 10.120.0.9", "  fabric dns add www CNAME web-1"})
-    static final class AddCommand extends ApiCommand {
+    static final class AddCommand extends AbstractApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "Record name without the domain, e.g. db.")
         private String name = "";
 
@@ -85,7 +85,7 @@ public final class DnsCommand {
             aliases = "rm",
             description = "Remove all DNS records with the given name.",
             footer = "  fabric dns remove db")
-    static final class RemoveCommand extends ApiCommand {
+    static final class RemoveCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "NAME", description = "Record name without the domain, e.g. db.")
         private String name = "";
 
@@ -99,7 +99,7 @@ public final class DnsCommand {
             name = "domain",
             description = "Show or set the cluster's DNS domain.",
             footer = {"  fabric dns domain", "  fabric dns domain corp.example"})
-    static final class DomainCommand extends ApiCommand {
+    static final class DomainCommand extends AbstractApiCommand {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "DOMAIN",
@@ -121,7 +121,7 @@ public final class DnsCommand {
                 "  fabric dns upstream corp.example 10.3.1.53 10.3.1.54:5353",
                 "  fabric dns upstream corp.example none"
             })
-    static final class UpstreamCommand extends ApiCommand {
+    static final class UpstreamCommand extends AbstractApiCommand {
         @Parameters(index = "0", paramLabel = "DOMAIN", description = "Private domain, e.g. corp.example.")
         private String domain = "";
 

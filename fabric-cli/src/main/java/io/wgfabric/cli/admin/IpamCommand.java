@@ -7,8 +7,8 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.AddressPoolOptions;
-import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.wire.AddressInfo;
 import io.wgfabric.manager.client.FabricClient;
@@ -42,7 +42,7 @@ public final class IpamCommand {
             aliases = "ls",
             description = "List address pools, and the addresses that are in use, reserved or recently freed.",
             footer = "  fabric ipam list -o json")
-    static final class ListCommand extends ApiCommand {
+    static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             FabricClient api = client.api();
@@ -77,7 +77,7 @@ public final class IpamCommand {
             name = "reserve",
             description = "Reserve an IP address for the node with a given name, even before that node joins.",
             footer = "  fabric ipam reserve 10.120.0.9 --for db-1")
-    static final class ReserveCommand extends ApiCommand {
+    static final class ReserveCommand extends AbstractApiCommand {
         @Parameters(
                 paramLabel = "IP",
                 converter = TokenCommand.AddressConverter.class,
@@ -104,7 +104,7 @@ public final class IpamCommand {
             name = "release",
             description = "Remove an address reservation, or make a recently freed address reusable immediately.",
             footer = "  fabric ipam release 10.120.0.9")
-    static final class ReleaseCommand extends ApiCommand {
+    static final class ReleaseCommand extends AbstractApiCommand {
         @Parameters(
                 paramLabel = "IP",
                 converter = TokenCommand.AddressConverter.class,
@@ -124,7 +124,7 @@ public final class IpamCommand {
             name = "add-pool",
             description = "Add an address pool. It is used once the earlier pools are exhausted.",
             footer = "  fabric ipam add-pool 100.65.0.0/16")
-    static final class AddPoolCommand extends ApiCommand {
+    static final class AddPoolCommand extends AbstractApiCommand {
         @Parameters(
                 paramLabel = "CIDR",
                 converter = AddressPoolOptions.PrefixConverter.class,

@@ -1,12 +1,12 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.cli.support.ContextStore;
+import io.wgfabric.cli.support.CliContextStore;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
@@ -19,7 +19,7 @@ import io.wgfabric.core.wire.ApiResponses.SignInOptions;
 import io.wgfabric.manager.devices.QrImage;
 import io.wgfabric.manager.oidc.OpenIdClient;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
-import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
 
 /**
  * Implements {@code fabric operator login}. It writes the user's files and waits for sign-in, so it must not be an
- * {@code ApiCommand}, which can run inside a manager process.
+ * {@code AbstractApiCommand}, which can run inside a manager process.
  */
 @Command(
         name = "login",
@@ -73,7 +73,7 @@ final class LoginCommand implements Callable<Integer> {
             return 0;
         }
         Path file = clientOptions.operatorFile();
-        OperatorFile existing = file == null ? null : OperatorFile.read(file);
+        OperatorCredentialFile existing = file == null ? null : OperatorCredentialFile.read(file);
         if (file == null || existing == null || existing.signIn() == null) {
             printLink();
         } else {
@@ -90,18 +90,18 @@ final class LoginCommand implements Callable<Integer> {
         }
         ClusterId cluster = new ClusterId(matcher.group(1));
         String context = contextName == null ? cluster.text() : contextName;
-        ContextStore contexts = ContextStore.forCurrentUser();
+        CliContextStore contexts = CliContextStore.forCurrentUser();
         Path file = contexts.userCredentialFile(context);
         PinnedTrustManager trust =
                 new PinnedTrustManager(cluster, Bytes.parseHex(matcher.group(2)), InstantSource.system());
         IdentityProviderInfo provider =
-                fetchProvider(new ControlClient(TlsContexts.context(trust), managerOption.addressStrings(), null));
+                fetchProvider(new ControlPlaneClient(TlsContexts.context(trust), managerOption.addressStrings(), null));
         Bytes caCertificate = Certificates.encode(Objects.requireNonNull(trust.pinnedCa()));
-        signIn(new OperatorFile(cluster, managerOption.addressStrings(), caCertificate, ""), provider, file);
+        signIn(new OperatorCredentialFile(cluster, managerOption.addressStrings(), caCertificate, ""), provider, file);
         contexts.use(context);
     }
 
-    private static IdentityProviderInfo fetchProvider(ControlClient client) throws IOException {
+    private static IdentityProviderInfo fetchProvider(ControlPlaneClient client) throws IOException {
         IdentityProviderInfo provider =
                 client.call("GET", "/v1/sign-in", null, SignInOptions.class).provider();
         if (provider == null) {
@@ -111,17 +111,17 @@ final class LoginCommand implements Callable<Integer> {
         return provider;
     }
 
-    private void signIn(OperatorFile base, IdentityProviderInfo provider, Path file)
+    private void signIn(OperatorCredentialFile base, IdentityProviderInfo provider, Path file)
             throws IOException, InterruptedException {
         OpenIdClient.Tokens tokens = OpenIdClient.discover(provider.issuer(), provider.client())
                 .signInDevice(
                         provider.scopes(),
                         (verificationUrl, code) -> printer.progress("Open " + verificationUrl
                                 + " in a browser and enter the code " + code + ". Waiting for sign-in."));
-        var oidc = OperatorFile.OidcSession.of(
+        var oidc = OperatorCredentialFile.OidcSession.of(
                 provider.issuer(), provider.client(), tokens.refreshToken(), provider.recheckSeconds());
-        OperatorFile signedIn =
-                new OperatorFile(base.cluster(), base.managers(), base.authority(), tokens.idToken(), oidc);
+        OperatorCredentialFile signedIn =
+                new OperatorCredentialFile(base.cluster(), base.managers(), base.authority(), tokens.idToken(), oidc);
         ApiResponses.SessionInfo session = ManagerApiClientFactory.forOperator(signedIn)
                 .call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));

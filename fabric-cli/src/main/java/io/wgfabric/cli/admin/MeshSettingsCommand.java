@@ -3,7 +3,7 @@ package io.wgfabric.cli.admin;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TimeFormat;
-import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.ApiResponses.MeshResponse;
@@ -64,7 +64,7 @@ public final class MeshSettingsCommand {
             name = "show",
             description = "Show the topology, hubs, key rotation interval and pre-shared key setting.",
             footer = "  fabric mesh show -o json")
-    static final class ShowCommand extends ApiCommand {
+    static final class ShowCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             printer.print(client.api().getMesh(), MeshSettingsCommand::format);
@@ -81,7 +81,7 @@ public final class MeshSettingsCommand {
                 "  fabric mesh set --rotate-every never",
                 "  fabric mesh set --pre-shared-keys on   takes effect as node keys rotate",
             })
-    static final class SetCommand extends ApiCommand {
+    static final class SetCommand extends AbstractApiCommand {
         @Option(
                 names = "--topology",
                 paramLabel = "mesh|hub",

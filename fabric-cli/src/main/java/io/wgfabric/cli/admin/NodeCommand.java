@@ -12,7 +12,7 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.WatchOption;
 import io.wgfabric.cli.output.YamlCodec;
-import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.NodeNameCompleter;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.wire.NodeInfo;
@@ -76,7 +76,7 @@ public final class NodeCommand {
             aliases = "ls",
             description = "List all nodes.",
             footer = {"  fabric node list", "  fabric node list --watch", "  fabric node list -o wide"})
-    static final class ListCommand extends ApiCommand {
+    static final class ListCommand extends AbstractApiCommand {
         @Mixin
         private WatchOption watchOption = new WatchOption();
 
@@ -106,7 +106,7 @@ public final class NodeCommand {
     }
 
     /** Base class of the subcommands that act on one node. */
-    abstract static class SingleNodeCommand extends ApiCommand {
+    abstract static class SingleNodeCommand extends AbstractApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -202,7 +202,7 @@ public final class NodeCommand {
             description = "Readmit nodes whose certificates expired too long ago to renew"
                     + " automatically. They keep their names and addresses.",
             footer = {"  fabric node readmit web-1", "  fabric node readmit --all    after a long manager outage"})
-    static final class ReadmitCommand extends ApiCommand {
+    static final class ReadmitCommand extends AbstractApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -250,7 +250,7 @@ public final class NodeCommand {
             name = "rename",
             description = "Rename a node. It keeps its addresses and reservations.",
             footer = "  fabric node rename web-1 web-old")
-    static final class RenameCommand extends ApiCommand {
+    static final class RenameCommand extends AbstractApiCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID.")
         private String node = "";
 
@@ -288,7 +288,7 @@ public final class NodeCommand {
             description = "Show or change a node's tags, which access policies use to select nodes.",
             preprocessor = TagRemovalPreprocessor.class,
             footer = {"  fabric node tag web-1", "  fabric node tag web-1 +web -test"})
-    static final class TagCommand extends ApiCommand {
+    static final class TagCommand extends AbstractApiCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID.")
         private String node = "";
 

@@ -3,12 +3,12 @@ package io.wgfabric.cli.admin;
 import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TextTable;
-import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.storage.AtomicFiles;
+import io.wgfabric.manager.client.CreatedOperatorCredential;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.client.NewOperator;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -55,7 +55,7 @@ public final class OperatorCommand {
                 "  fabric operator create alice --role operator --out alice.json",
                 "  fabric operator create dashboard --role viewer",
             })
-    static final class CreateCommand extends ApiCommand {
+    static final class CreateCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "NAME", description = "Operator name, e.g. alice or dashboard.")
         private String name = "";
 
@@ -78,7 +78,7 @@ public final class OperatorCommand {
             if (outputFile != null && Files.exists(outputFile)) {
                 throw new IOException(outputFile + " already exists; choose another file");
             }
-            NewOperator created = create(client.api(), name, access, outputFile);
+            CreatedOperatorCredential created = create(client.api(), name, access, outputFile);
             ObjectNode output = JsonNodeFactory.instance.objectNode();
             output.put("id", created.id().text()).put("name", created.name()).put("access", created.access());
             String instructions;
@@ -98,9 +98,9 @@ public final class OperatorCommand {
     }
 
     /** Creates an operator and writes its credential file, if given. Revokes the operator if the write fails. */
-    static NewOperator create(FabricClient client, String name, AccessLevel access, @Nullable Path outputFile)
-            throws IOException {
-        NewOperator created = client.createOperator(name, access).value();
+    static CreatedOperatorCredential create(
+            FabricClient client, String name, AccessLevel access, @Nullable Path outputFile) throws IOException {
+        CreatedOperatorCredential created = client.createOperator(name, access).value();
         try {
             if (outputFile != null) {
                 AtomicFiles.write(outputFile, created.file().getBytes(StandardCharsets.UTF_8));
@@ -117,7 +117,7 @@ public final class OperatorCommand {
             aliases = "ls",
             description = "List operators and their roles.",
             footer = "  fabric operator list")
-    static final class ListCommand extends ApiCommand {
+    static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             printer.print(client.api().listOperators(), operators -> {
@@ -132,7 +132,7 @@ public final class OperatorCommand {
             name = "revoke",
             description = "Revoke an operator credential. Takes effect immediately on all managers.",
             footer = "  fabric operator revoke alice")
-    static final class RevokeCommand extends ApiCommand {
+    static final class RevokeCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "NAME", description = "Operator name or ID.")
         private String name = "";
 

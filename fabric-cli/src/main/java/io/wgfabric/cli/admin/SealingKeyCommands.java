@@ -1,7 +1,7 @@
 package io.wgfabric.cli.admin;
 
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.PassphraseOptions;
 import io.wgfabric.manager.server.ManagerServer;
 import java.io.IOException;
@@ -76,7 +76,7 @@ public final class SealingKeyCommands {
             name = "rotate-sealing-key",
             description = "Re-encrypt the cluster's secrets with a new key, which only the active managers receive.",
             footer = "  fabric server rotate-sealing-key --context operator.json")
-    public static final class RotateCommand extends ApiCommand {
+    public static final class RotateCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             printer.print(

@@ -5,7 +5,7 @@ import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
-import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.wire.SigningKeyInfo;
 import java.io.IOException;
@@ -59,7 +59,7 @@ public final class SigningKeyCommand {
             aliases = "ls",
             description = "List the signing keys and their rotation state.",
             footer = "  fabric key list")
-    static final class ListCommand extends ApiCommand {
+    static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             printer.print(client.api().listSigningKeys(), SigningKeyCommand::table);
@@ -70,7 +70,7 @@ public final class SigningKeyCommand {
             name = "rotate",
             description = "Rotate a signing key. The old key is retired once nothing depends on it.",
             footer = {"  fabric key rotate token", "  fabric key rotate netmap", "  fabric key rotate ca"})
-    static final class RotateCommand extends ApiCommand {
+    static final class RotateCommand extends AbstractApiCommand {
         @Parameters(
                 paramLabel = "KEY",
                 converter = KeyNames.class,
@@ -93,7 +93,7 @@ public final class SigningKeyCommand {
             description = "Finish a signing key rotation now by no longer trusting the old key. With --yes,"
                     + " proceed even if this locks out nodes that still have a certificate from the old CA.",
             footer = {"  fabric key retire token", "  fabric key retire ca --yes"})
-    static final class RetireCommand extends ApiCommand {
+    static final class RetireCommand extends AbstractApiCommand {
         @Parameters(
                 paramLabel = "KEY",
                 converter = KeyNames.class,

@@ -9,7 +9,7 @@ import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
-import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.core.wire.TokenInfo.CreateTokenResponse;
@@ -96,7 +96,7 @@ public final class TokenCommand {
                 "  fabric token create --role peer --not-before 2026-03-01T08:00:00Z",
                 "  fabric token create --role manager",
             })
-    static final class CreateCommand extends ApiCommand {
+    static final class CreateCommand extends AbstractApiCommand {
         @Option(
                 names = "--role",
                 required = true,
@@ -195,7 +195,7 @@ public final class TokenCommand {
             aliases = "ls",
             description = "List join tokens. Their secrets are not shown.",
             footer = {"  fabric token list", "  fabric token list -o wide"})
-    static final class ListCommand extends ApiCommand {
+    static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             printer.print(client.api().listTokens(), tokens -> table(tokens, printer.isWide()));
@@ -206,7 +206,7 @@ public final class TokenCommand {
             name = "show",
             description = "Show a join token and the nodes that joined with it.",
             footer = "  fabric token show t-0123456789abc")
-    static final class ShowCommand extends ApiCommand {
+    static final class ShowCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "ID", description = "Token ID.")
         private String id = "";
 
@@ -221,7 +221,7 @@ public final class TokenCommand {
             name = "revoke",
             description = "Revoke a join token so that no more nodes can join with it.",
             footer = "  fabric token revoke t-0123456789abc --cascade")
-    static final class RevokeCommand extends ApiCommand {
+    static final class RevokeCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "ID", description = "Token ID.")
         private String id = "";
 

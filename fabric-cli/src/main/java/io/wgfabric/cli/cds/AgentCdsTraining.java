@@ -5,11 +5,11 @@ import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.system.NetworkConfigException;
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
@@ -119,14 +119,14 @@ final class AgentCdsTraining {
         private int maxPeers = -1;
 
         @Override
-        public ActualNetwork read() {
-            return new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
+        public ObservedWireGuardState read() {
+            return new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent());
         }
 
         @Override
-        public void apply(List<NetworkChange> changes) {
-            for (NetworkChange change : changes) {
-                if (change instanceof NetworkChange.SetPrivateKey key
+        public void apply(List<WireGuardChange> changes) {
+            for (WireGuardChange change : changes) {
+                if (change instanceof WireGuardChange.SetPrivateKey key
                         && key.peers().size() > maxPeers) {
                     maxPeers = key.peers().size();
                     configured.countDown();

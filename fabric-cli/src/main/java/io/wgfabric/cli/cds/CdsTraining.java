@@ -1,14 +1,14 @@
 package io.wgfabric.cli.cds;
 
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.cli.FabricCommand;
 import io.wgfabric.cli.FabricMain;
+import io.wgfabric.cli.RootCommand;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
+import io.wgfabric.manager.server.ManagerDependencies;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
-import io.wgfabric.manager.server.ServerEnvironment;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -63,7 +63,7 @@ public final class CdsTraining {
             throws IOException, InterruptedException {
         Path data = directory.resolve("m1");
         ServerSettings settings = settings(freePort(), freePort());
-        ServerEnvironment environment = new ServerEnvironment(
+        ManagerDependencies environment = new ManagerDependencies(
                 RestServer.FRONTEND,
                 ReplicatedLogFactory::jgroups,
                 new InProcessAgentLauncher(),
@@ -144,7 +144,7 @@ public final class CdsTraining {
 
     static String runCli(String... arguments) {
         StringWriter out = new StringWriter();
-        CommandLine commandLine = FabricCommand.commandLine(arguments);
+        CommandLine commandLine = RootCommand.commandLine(arguments);
         commandLine.setOut(new PrintWriter(out));
         commandLine.setErr(new PrintWriter(new StringWriter()));
         commandLine.execute(arguments);

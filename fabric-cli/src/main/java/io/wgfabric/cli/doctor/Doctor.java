@@ -4,7 +4,7 @@ import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
 import io.wgfabric.cli.doctor.NodeChecks.InterfaceState;
@@ -39,7 +39,7 @@ final class Doctor {
     private static final int MAX_MTU_PATHS = 3;
 
     private final InstantSource clock;
-    private final List<Finding> findings = new ArrayList<>();
+    private final List<DiagnosticResult> findings = new ArrayList<>();
 
     private Doctor(InstantSource clock) {
         this.clock = clock;
@@ -52,7 +52,7 @@ final class Doctor {
      *     are skipped
      * @param preferOperator whether to query the managers with that credential even if there is a node
      */
-    public static List<Finding> diagnose(
+    public static List<DiagnosticResult> diagnose(
             Path dataDir, @Nullable Path operatorFile, boolean preferOperator, InstantSource clock) {
         Doctor doctor = new Doctor(clock);
         doctor.diagnose(dataDir, operatorFile, preferOperator);
@@ -60,12 +60,13 @@ final class Doctor {
     }
 
     private void diagnose(Path dataDir, @Nullable Path operatorFile, boolean preferOperator) {
-        NodeInstallation installation;
+        InstalledNodeInfo installation;
         try {
-            installation = NodeInstallation.load(dataDir);
+            installation = InstalledNodeInfo.load(dataDir);
         } catch (IOException | RuntimeException e) {
-            add(Finding.failed("data", "cannot read the data directory " + dataDir, String.valueOf(e.getMessage())));
-            installation = new NodeInstallation(dataDir, null, null);
+            add(DiagnosticResult.failed(
+                    "data", "cannot read the data directory " + dataDir, String.valueOf(e.getMessage())));
+            installation = new InstalledNodeInfo(dataDir, null, null);
         }
         if (installation.node() != null || operatorFile == null) {
             checkHost(installation);
@@ -84,15 +85,15 @@ final class Doctor {
                 checkManagers(installation, connection);
             }
         } catch (IOException | CryptoException e) {
-            add(Finding.failed("manager", "cannot query any manager", String.valueOf(e.getMessage())));
+            add(DiagnosticResult.failed("manager", "cannot query any manager", String.valueOf(e.getMessage())));
         }
     }
 
-    private void add(Finding finding) {
+    private void add(DiagnosticResult finding) {
         findings.add(finding);
     }
 
-    private static @Nullable ClientWithTrust connect(NodeInstallation installation) throws IOException {
+    private static @Nullable ClientWithTrust connect(InstalledNodeInfo installation) throws IOException {
         NodeStore node = installation.node();
         if (node == null) {
             return null;
@@ -102,23 +103,23 @@ final class Doctor {
                 : ManagerApiClientFactory.forDataDirectoryWithTrust(installation.dataDir());
     }
 
-    private void checkHost(NodeInstallation installation) {
-        add(HostChecks.checkPrivileges(HostProbe.privileges(), installation.hasTunnel()));
+    private void checkHost(InstalledNodeInfo installation) {
+        add(HostChecks.checkPrivileges(HostFactsCollector.privileges(), installation.hasTunnel()));
         if (installation.hasTunnel()) {
             var capabilities = WireGuardBackendFactory.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
             findings.addAll(HostChecks.checkPrograms(capabilities));
             if (!capabilities.hasKernelSupport()) {
                 add(HostChecks.checkInotify(
-                        HostProbe.availableInotifyInstances(HostChecks.REQUIRED_INOTIFY_INSTANCES)));
+                        HostFactsCollector.availableInotifyInstances(HostChecks.REQUIRED_INOTIFY_INSTANCES)));
             }
         }
         try {
-            add(HostChecks.checkDisk(installation.dataDir(), HostProbe.freeBytes(installation.dataDir())));
+            add(HostChecks.checkDisk(installation.dataDir(), HostFactsCollector.freeBytes(installation.dataDir())));
             if (installation.node() != null) {
-                findings.addAll(HostChecks.checkPermissions(HostProbe.fileModes(installation.privatePaths())));
+                findings.addAll(HostChecks.checkPermissions(HostFactsCollector.fileModes(installation.privatePaths())));
             }
         } catch (IOException e) {
-            add(Finding.failed(
+            add(DiagnosticResult.failed(
                     "disk",
                     "cannot inspect the data directory " + installation.dataDir(),
                     String.valueOf(e.getMessage())));
@@ -133,14 +134,14 @@ final class Doctor {
     }
 
     private void checkUdpPort(int port, String option) {
-        add(NodeChecks.checkPortAvailable(port + "/udp", option, HostProbe.isUdpPortInUse(port)));
+        add(NodeChecks.checkPortAvailable(port + "/udp", option, HostFactsCollector.isUdpPortInUse(port)));
     }
 
     private void checkTcpPort(int port, String option) {
-        add(NodeChecks.checkPortAvailable(port + "/tcp", option, HostProbe.isTcpPortInUse(port)));
+        add(NodeChecks.checkPortAvailable(port + "/tcp", option, HostFactsCollector.isTcpPortInUse(port)));
     }
 
-    private void checkNode(NodeInstallation installation, NodeStore node) {
+    private void checkNode(InstalledNodeInfo installation, NodeStore node) {
         try {
             X509Certificate certificate = node.identityStore().certificate();
             Instant now = clock.instant();
@@ -161,17 +162,18 @@ final class Doctor {
                 checkRouting(node, identity, installation.startCommand());
             }
         } catch (IOException | RuntimeException e) {
-            add(Finding.failed("node", "cannot read the node's files", String.valueOf(e.getMessage())));
+            add(DiagnosticResult.failed("node", "cannot read the node's files", String.valueOf(e.getMessage())));
         }
     }
 
     private void checkInterface(String name, int port, String startCommand) {
-        var state = new InterfaceState(name, HostProbe.hasInterface(name), port, HostProbe.isUdpPortInUse(port));
+        var state = new InterfaceState(
+                name, HostFactsCollector.hasInterface(name), port, HostFactsCollector.isUdpPortInUse(port));
         add(NodeChecks.checkInterface(state, startCommand));
     }
 
     /** Returns how far the first responding manager's clock is ahead of the local clock. */
-    private @Nullable Duration clockOffset(NodeInstallation installation) throws IOException {
+    private @Nullable Duration clockOffset(InstalledNodeInfo installation) throws IOException {
         ClientWithTrust connection = connect(installation);
         if (connection == null) {
             return null;
@@ -183,7 +185,7 @@ final class Doctor {
                 .orElse(null);
     }
 
-    private void checkManagerPorts(ServerSettings settings, NodeInstallation installation) throws IOException {
+    private void checkManagerPorts(ServerSettings settings, InstalledNodeInfo installation) throws IOException {
         HostPort api = settings.localAddress();
         boolean apiServing = ConnectivityProbe.acceptsTcp(api) && isThisCluster(installation, api);
         PortOwner apiOwner = apiServing
@@ -202,20 +204,20 @@ final class Doctor {
         }
     }
 
-    private boolean isThisCluster(NodeInstallation installation, HostPort api) throws IOException {
+    private boolean isThisCluster(InstalledNodeInfo installation, HostPort api) throws IOException {
         ClientWithTrust connection = ManagerApiClientFactory.forDataDirectoryWithTrust(installation.dataDir());
         return new ClockOffsetProbe(connection.trust(), clock)
                 .offset(api.toString())
                 .isPresent();
     }
 
-    private void checkManagers(NodeInstallation installation, ClientWithTrust connection) throws IOException {
+    private void checkManagers(InstalledNodeInfo installation, ClientWithTrust connection) throws IOException {
         List<ManagerReport> reports =
                 new ManagerStatusCollector(connection.client(), connection.trust(), clock).probeAll();
         for (ManagerReport report : reports) {
             boolean unreachable =
                     report.error() != null && report.error().type().equals("unreachable");
-            Optional<String> tunnel = unreachable ? HostProbe.vpnInterfaceFor(host(report)) : Optional.empty();
+            Optional<String> tunnel = unreachable ? HostFactsCollector.vpnInterfaceFor(host(report)) : Optional.empty();
             add(tunnel.map(link -> ManagerChecks.unreachableThroughVpn(report, link))
                     .orElseGet(() -> ManagerChecks.checkReachability(report)));
             if (report.status() != null || report.clockOffset() != null) {
@@ -256,13 +258,14 @@ final class Doctor {
                 checkInterface(name, gateways.port(), startCommand);
             }
             if (self.map(Netmap.Member::routes).isPresent()) {
-                HostProbe.offloadFeatures()
+                HostFactsCollector.offloadFeatures()
                         .forEach((link, features) -> findings.addAll(HostChecks.checkOffloads(link, features)));
             }
             LocalNodeStatus.firewallConflicts(netmap, identity)
                     .forEach(conflict -> add(NodeChecks.firewallFinding(conflict)));
         } catch (IOException e) {
-            add(Finding.failed("way", "this node has no network configuration", String.valueOf(e.getMessage())));
+            add(DiagnosticResult.failed(
+                    "way", "this node has no network configuration", String.valueOf(e.getMessage())));
         }
     }
 
@@ -273,16 +276,17 @@ final class Doctor {
                 .mapToInt(status -> status.nodes().getOrDefault("total", 0))
                 .max()
                 .orElse(0);
-        findings.addAll(HostChecks.checkNeighborLimits(nodes, HostProbe.neighborLimits()));
+        findings.addAll(HostChecks.checkNeighborLimits(nodes, HostFactsCollector.neighborLimits()));
     }
 
-    private void checkNodeStatus(NodeInstallation installation, IdentityStore.Identity identity, ControlClient client) {
+    private void checkNodeStatus(
+            InstalledNodeInfo installation, IdentityStore.Identity identity, ControlPlaneClient client) {
         try {
             NodeInfo node =
                     FabricClient.using(client).getNode(identity.node().text()).value();
             add(ManagerChecks.checkNodeStatus(node, installation.startCommand()));
         } catch (FabricClientException e) {
-            add(Finding.failed(
+            add(DiagnosticResult.failed(
                     "node", "cannot get this node's status from the managers", String.valueOf(e.getMessage())));
         }
     }
@@ -291,12 +295,13 @@ final class Doctor {
         List<UnderlayPath> underlays = reports.stream()
                 .map(Doctor::host)
                 .distinct()
-                .flatMap(host -> HostProbe.underlayPath(interfaceName, host).stream())
+                .flatMap(host -> HostFactsCollector.underlayPath(interfaceName, host).stream())
                 .limit(MAX_MTU_PATHS)
                 .toList();
         for (UnderlayPath underlay : underlays) {
             add(NodeChecks.checkMtu(
-                    underlay, underlay.maxPacketSize() > underlay.linkMtu() ? null : HostProbe.probeMtu(underlay)));
+                    underlay,
+                    underlay.maxPacketSize() > underlay.linkMtu() ? null : HostFactsCollector.probeMtu(underlay)));
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.cli.doctor.Finding.Severity;
+import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.output.AnsiColor;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TableCellFormatter;
@@ -50,7 +50,7 @@ public final class DoctorCommand implements Callable<Integer> {
         if (pair.size() == 1) {
             throw new IOException("specify two nodes: fabric doctor " + pair.get(0) + " OTHER");
         }
-        List<Finding> findings = pair.isEmpty()
+        List<DiagnosticResult> findings = pair.isEmpty()
                 ? Doctor.diagnose(
                         client.dataDir(), client.operatorFile(), client.hasExplicitContext(), InstantSource.system())
                 : NodeConnectivityChecks.diagnose(fetchNode(pair.get(0)), fetchNode(pair.get(1)));
@@ -58,15 +58,15 @@ public final class DoctorCommand implements Callable<Integer> {
         return findings.stream().anyMatch(finding -> finding.severity() == Severity.FAILED) ? 1 : 0;
     }
 
-    private NodeConnectivityChecks.PairMember fetchNode(String node) throws IOException {
+    private NodeConnectivityChecks.DiagnosedNode fetchNode(String node) throws IOException {
         FabricClient api = client.api();
-        return new NodeConnectivityChecks.PairMember(
+        return new NodeConnectivityChecks.DiagnosedNode(
                 api.getNode(node).value(), api.listPairs(node).value());
     }
 
-    private static ArrayNode toJson(List<Finding> findings) {
+    private static ArrayNode toJson(List<DiagnosticResult> findings) {
         ArrayNode rows = JsonNodeFactory.instance.arrayNode();
-        for (Finding finding : findings) {
+        for (DiagnosticResult finding : findings) {
             rows.addObject()
                     .put("check", finding.check())
                     .put("result", finding.severity().label().toLowerCase(Locale.ROOT))
@@ -76,11 +76,12 @@ public final class DoctorCommand implements Callable<Integer> {
         return rows;
     }
 
-    public static String format(List<Finding> findings) {
+    public static String format(List<DiagnosticResult> findings) {
         TextTable table = new TextTable("CHECK", "RESULT", "DETAILS").withMaxWidth(MAX_WIDTH);
         // Checks run from the host outward, so the first failure is the likely cause of the others.
-        Comparator<Finding> worstFirst = Comparator.comparing(Finding::severity).reversed();
-        for (Finding finding : findings.stream().sorted(worstFirst).toList()) {
+        Comparator<DiagnosticResult> worstFirst =
+                Comparator.comparing(DiagnosticResult::severity).reversed();
+        for (DiagnosticResult finding : findings.stream().sorted(worstFirst).toList()) {
             table.row(
                     TableCellFormatter.label(finding.check()),
                     switch (finding.severity()) {
@@ -97,7 +98,7 @@ public final class DoctorCommand implements Callable<Integer> {
         return table + "\n" + summary + "\n";
     }
 
-    private static long count(List<Finding> findings, Severity result) {
+    private static long count(List<DiagnosticResult> findings, Severity result) {
         return findings.stream().filter(finding -> finding.severity() == result).count();
     }
 }

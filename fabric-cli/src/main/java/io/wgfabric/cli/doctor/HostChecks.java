@@ -1,8 +1,8 @@
 package io.wgfabric.cli.doctor;
 
-import static io.wgfabric.cli.doctor.Finding.failed;
-import static io.wgfabric.cli.doctor.Finding.ok;
-import static io.wgfabric.cli.doctor.Finding.warning;
+import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
+import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
+import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ final class HostChecks {
 
     record FileMode(Path path, boolean isDirectory, Set<PosixFilePermission> permissions) {}
 
-    static Finding checkPrivileges(ProcessPrivileges privileges, boolean tunnel) {
+    static DiagnosticResult checkPrivileges(ProcessPrivileges privileges, boolean tunnel) {
         if (!tunnel) {
             return ok("root", "a manager without a tunnel needs no privileges");
         }
@@ -52,8 +52,8 @@ final class HostChecks {
         return failed("root", "running as " + user + ", not root", "run this command and the node as root");
     }
 
-    static List<Finding> checkPrograms(WireGuardBackendFactory.HostCapabilities capabilities) {
-        List<Finding> findings = new ArrayList<>();
+    static List<DiagnosticResult> checkPrograms(WireGuardBackendFactory.HostCapabilities capabilities) {
+        List<DiagnosticResult> findings = new ArrayList<>();
         findings.add(
                 capabilities.hasIp()
                         ? ok("ip", "the ip command is installed")
@@ -70,21 +70,21 @@ final class HostChecks {
         return findings;
     }
 
-    private static List<Finding> checkWireGuard(WireGuardBackendFactory.HostCapabilities capabilities) {
+    private static List<DiagnosticResult> checkWireGuard(WireGuardBackendFactory.HostCapabilities capabilities) {
         if (capabilities.hasKernelSupport()) {
             return List.of(ok("wireguard", "kernel WireGuard is available"));
         }
         String missing = "kernel WireGuard is unavailable and " + capabilities.implementation() + " is not installed";
-        Finding program = capabilities.hasUserspace()
+        DiagnosticResult program = capabilities.hasUserspace()
                 ? checkUserspace(capabilities)
                 : failed("wireguard", missing, "modprobe wireguard, or install the package wireguard-go");
-        Finding device = capabilities.hasTun()
+        DiagnosticResult device = capabilities.hasTun()
                 ? ok("tun", "/dev/net/tun exists")
                 : failed("tun", "/dev/net/tun is missing", "modprobe tun; for a container, --device /dev/net/tun");
         return List.of(program, device);
     }
 
-    private static Finding checkUserspace(WireGuardBackendFactory.HostCapabilities capabilities) {
+    private static DiagnosticResult checkUserspace(WireGuardBackendFactory.HostCapabilities capabilities) {
         boolean versionKnown = capabilities.version().matches("v0\\.0\\.\\d{8}");
         boolean old = capabilities.version().compareTo(FIRST_OFFLOAD_VERSION) < 0;
         boolean needsOld = capabilities.hasIpv6() || capabilities.hasSecondaryAddress();
@@ -111,7 +111,7 @@ final class HostChecks {
     /**
      * Checks that a router's interface coalesces forwarded UDP packets (GRO), given the output of {@code ethtool -k}.
      */
-    static List<Finding> checkOffloads(String link, String features) {
+    static List<DiagnosticResult> checkOffloads(String link, String features) {
         List<String> lines = features.lines().toList();
         boolean slow = lines.contains("rx-udp-gro-forwarding: off") || lines.contains("rx-gro-list: on");
         return slow && lines.contains("generic-receive-offload: on")
@@ -123,7 +123,7 @@ final class HostChecks {
     }
 
     /** Checks that enough inotify instances are available. Each {@code wireguard-go} process exits without one. */
-    static Finding checkInotify(int available) {
+    static DiagnosticResult checkInotify(int available) {
         if (available >= REQUIRED_INOTIFY_INSTANCES) {
             return ok("limits", "enough inotify instances are available for wireguard-go");
         }
@@ -134,7 +134,7 @@ final class HostChecks {
     }
 
     /** Checks that the kernel's neighbor (ARP) table limits, given by sysctl name, exceed the number of nodes. */
-    static List<Finding> checkNeighborLimits(int nodes, SortedMap<String, Integer> limits) {
+    static List<DiagnosticResult> checkNeighborLimits(int nodes, SortedMap<String, Integer> limits) {
         if (limits.isEmpty()) {
             return List.of();
         }
@@ -146,7 +146,7 @@ final class HostChecks {
         return List.of(remedy.isEmpty() ? ok("limits", message) : warning("limits", message, "sysctl -w" + remedy));
     }
 
-    static Finding checkDisk(Path directory, long freeBytes) {
+    static DiagnosticResult checkDisk(Path directory, long freeBytes) {
         String message = freeBytes / (1 << 20) + " MiB free in " + directory;
         String remedy = "free up disk space or move the directory; a manager stops if it cannot write";
         if (freeBytes < MIN_FREE_BYTES) {
@@ -155,8 +155,8 @@ final class HostChecks {
         return freeBytes < LOW_FREE_BYTES ? warning("disk", message, remedy) : ok("disk", message);
     }
 
-    static List<Finding> checkPermissions(List<FileMode> modes) {
-        List<Finding> findings = new ArrayList<>();
+    static List<DiagnosticResult> checkPermissions(List<FileMode> modes) {
+        List<DiagnosticResult> findings = new ArrayList<>();
         for (FileMode mode : modes) {
             Set<PosixFilePermission> exposed = EnumSet.copyOf(NON_OWNER_PERMISSIONS);
             exposed.retainAll(mode.permissions());

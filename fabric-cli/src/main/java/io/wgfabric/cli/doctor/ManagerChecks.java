@@ -1,8 +1,8 @@
 package io.wgfabric.cli.doctor;
 
-import static io.wgfabric.cli.doctor.Finding.failed;
-import static io.wgfabric.cli.doctor.Finding.ok;
-import static io.wgfabric.cli.doctor.Finding.warning;
+import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
+import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
+import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.wire.ClusterTimeInfo;
@@ -79,7 +79,7 @@ final class ManagerChecks {
         }
     }
 
-    static Finding checkReachability(ManagerReport report) {
+    static DiagnosticResult checkReachability(ManagerReport report) {
         FabricClientException error = report.error();
         if (error == null) {
             return ok("manager", report.name() + " is reachable at " + report.address());
@@ -102,7 +102,7 @@ final class ManagerChecks {
         return failed("manager", "no response from " + report.address(), remedy);
     }
 
-    static Finding checkClock(ManagerReport report) {
+    static DiagnosticResult checkClock(ManagerReport report) {
         Duration clockOffset = report.clockOffset();
         if (clockOffset == null) {
             return warning(
@@ -124,8 +124,8 @@ final class ManagerChecks {
                 "sync both clocks with NTP; certificates are rejected at a skew of 5 minutes or more");
     }
 
-    static List<Finding> checkClusterTime(List<ManagerReport> reports) {
-        List<Finding> findings = new ArrayList<>();
+    static List<DiagnosticResult> checkClusterTime(List<ManagerReport> reports) {
+        List<DiagnosticResult> findings = new ArrayList<>();
         Duration clusterLead = Duration.ZERO;
         for (ManagerReport report : reports) {
             ClusterTimeInfo time =
@@ -153,7 +153,7 @@ final class ManagerChecks {
         return findings;
     }
 
-    static List<Finding> checkVersions(List<ManagerReport> reports) {
+    static List<DiagnosticResult> checkVersions(List<ManagerReport> reports) {
         SortedMap<String, List<String>> byVersion = new TreeMap<>();
         for (ManagerReport report : reports) {
             if (report.status() != null) {
@@ -177,13 +177,13 @@ final class ManagerChecks {
         return seconds < 600 ? seconds + " s" : seconds < 36_000 ? seconds / 60 + " min" : seconds / 3_600 + " h";
     }
 
-    static List<Finding> checkState(List<ManagerReport> reports) {
+    static List<DiagnosticResult> checkState(List<ManagerReport> reports) {
         List<ManagerReport> responding =
                 reports.stream().filter(report -> report.status() != null).toList();
         if (responding.isEmpty()) {
             return List.of();
         }
-        List<Finding> findings = new ArrayList<>();
+        List<DiagnosticResult> findings = new ArrayList<>();
         if (responding.stream().noneMatch(report -> knowsLeader(report.status()))) {
             String remedy = "start enough managers for a quorum and open 7800/tcp between them";
             findings.add(failed(STATE_CHECK, "the cluster has no leader and cannot commit changes", remedy));
@@ -196,10 +196,10 @@ final class ManagerChecks {
         return status != null && status.leader() != null;
     }
 
-    private static List<Finding> checkDigests(List<ManagerReport> responding) {
+    private static List<DiagnosticResult> checkDigests(List<ManagerReport> responding) {
         SortedMap<StateVersion, List<ManagerReport>> byStateVersion =
                 groupBy(ManagerReport::stateVersion, responding.stream());
-        List<Finding> findings = new ArrayList<>();
+        List<DiagnosticResult> findings = new ArrayList<>();
         SortedMap<StateVersion, List<ManagerReport>> comparable = groupBy(
                 ManagerReport::digestVersion,
                 responding.stream().filter(report -> !report.digest().isEmpty()));
@@ -238,7 +238,7 @@ final class ManagerChecks {
         return digest.length() > DIGEST_PREFIX_LENGTH ? digest.substring(0, DIGEST_PREFIX_LENGTH) : digest;
     }
 
-    static Finding checkNodeStatus(NodeInfo node, String startCommand) {
+    static DiagnosticResult checkNodeStatus(NodeInfo node, String startCommand) {
         String name = node.name().text();
         String cause = node.standing().cause();
         return switch (node.standing().status()) {
@@ -254,7 +254,7 @@ final class ManagerChecks {
         };
     }
 
-    static Finding unreachableThroughVpn(ManagerReport report, String tunnel) {
+    static DiagnosticResult unreachableThroughVpn(ManagerReport report, String tunnel) {
         String message = "no response from " + report.address() + ", which is routed through the tunnel " + tunnel;
         return failed("manager", message, "allow this traffic in that VPN, or exclude the managers' addresses from it");
     }

@@ -1,6 +1,6 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
 import io.wgfabric.core.crypto.ClusterTrustManager;
@@ -26,10 +26,10 @@ final class ManagerStatusCollector {
 
     private static final int PARALLELISM = 8;
 
-    private final ControlClient client;
+    private final ControlPlaneClient client;
     private final ClockOffsetProbe clockProbe;
 
-    ManagerStatusCollector(ControlClient client, ClusterTrustManager trust, InstantSource clock) {
+    ManagerStatusCollector(ControlPlaneClient client, ClusterTrustManager trust, InstantSource clock) {
         this.client = client;
         clockProbe = new ClockOffsetProbe(trust, clock);
     }

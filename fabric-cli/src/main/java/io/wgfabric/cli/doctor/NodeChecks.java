@@ -1,8 +1,8 @@
 package io.wgfabric.cli.doctor;
 
-import static io.wgfabric.cli.doctor.Finding.failed;
-import static io.wgfabric.cli.doctor.Finding.ok;
-import static io.wgfabric.cli.doctor.Finding.warning;
+import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
+import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
+import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
 import io.wgfabric.agent.firewall.FirewallConflicts;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
@@ -56,7 +56,7 @@ final class NodeChecks {
      *
      * @param clockOffset the offset of the managers' clocks from the local clock; null if unknown
      */
-    static Finding checkCertificate(
+    static DiagnosticResult checkCertificate(
             Instant notBefore, Instant notAfter, Instant now, @Nullable Duration clockOffset, String startCommand) {
         String renew = "start the node to renew it: " + startCommand;
         if (now.isBefore(notBefore)) {
@@ -86,7 +86,7 @@ final class NodeChecks {
                 : ok(CERTIFICATE_CHECK, message);
     }
 
-    static Finding checkListener(int port, String option, PortOwner owner) {
+    static DiagnosticResult checkListener(int port, String option, PortOwner owner) {
         return switch (owner) {
             case THIS_MANAGER -> ok("port", port + "/tcp is open");
             case NONE ->
@@ -99,14 +99,14 @@ final class NodeChecks {
         };
     }
 
-    static Finding checkReplication(String address, boolean reachable) {
+    static DiagnosticResult checkReplication(String address, boolean reachable) {
         String port = "replication port " + address;
         return reachable
                 ? ok("port", port + " is reachable")
                 : failed("port", port + " is unreachable", "start that manager or open the port");
     }
 
-    static Finding checkInterface(InterfaceState state, String startCommand) {
+    static DiagnosticResult checkInterface(InterfaceState state, String startCommand) {
         String port = state.port() + "/udp";
         if (state.exists() && state.bound()) {
             return ok("port", state.interfaceName() + " is listening on " + port);
@@ -122,7 +122,7 @@ final class NodeChecks {
     }
 
     /** Reports whether traffic to other nodes goes through the WireGuard interface. If so, the error is null. */
-    static Finding checkRouting(String interfaceName, @Nullable String routingError) {
+    static DiagnosticResult checkRouting(String interfaceName, @Nullable String routingError) {
         String remedy = "stop the conflicting program or delete its routing rule: ip rule del pref NUMBER";
         return routingError == null
                 ? ok("way", "traffic to other nodes is routed through " + interfaceName)
@@ -130,20 +130,20 @@ final class NodeChecks {
     }
 
     /** Reports blocked forwarding as a failure, and blocked inbound traffic, which may be intentional, as a warning. */
-    static Finding firewallFinding(FirewallConflicts.Conflict conflict) {
+    static DiagnosticResult firewallFinding(FirewallConflicts.Conflict conflict) {
         return conflict.hook() == FirewallConflicts.Hook.INPUT
                 ? warning("firewall", conflict.summary(), conflict.fixCommand())
                 : failed("firewall", conflict.summary(), conflict.fixCommand());
     }
 
-    static Finding checkPortAvailable(String port, String option, boolean inUse) {
+    static DiagnosticResult checkPortAvailable(String port, String option, boolean inUse) {
         return inUse
                 ? warning("port", port + " is in use by another process", "choose another port with " + option)
                 : ok("port", port + " is available");
     }
 
     /** Checks that encapsulated WireGuard packets fit the MTU of the physical network path. */
-    static Finding checkMtu(UnderlayPath path, @Nullable MtuProbeResult probe) {
+    static DiagnosticResult checkMtu(UnderlayPath path, @Nullable MtuProbeResult probe) {
         String name = path.interfaceName();
         if (path.maxPacketSize() > path.linkMtu()) {
             String message =

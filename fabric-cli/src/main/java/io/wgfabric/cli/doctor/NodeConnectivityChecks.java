@@ -1,8 +1,8 @@
 package io.wgfabric.cli.doctor;
 
-import static io.wgfabric.cli.doctor.Finding.failed;
-import static io.wgfabric.cli.doctor.Finding.ok;
-import static io.wgfabric.cli.doctor.Finding.warning;
+import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
+import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
+import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
 import io.wgfabric.core.wire.ApiResponses.PairInfo;
 import io.wgfabric.core.wire.NodeInfo;
@@ -19,7 +19,7 @@ final class NodeConnectivityChecks {
     private NodeConnectivityChecks() {}
 
     /** One of the two nodes being diagnosed, with the tunnels that it reports to other nodes. */
-    public record PairMember(NodeInfo node, List<PairInfo> pairs) {
+    public record DiagnosedNode(NodeInfo node, List<PairInfo> pairs) {
         private String name() {
             return node.name().text();
         }
@@ -32,7 +32,7 @@ final class NodeConnectivityChecks {
             return node.standing().status().equals("online");
         }
 
-        private @Nullable PairInfo pairWith(PairMember other) {
+        private @Nullable PairInfo pairWith(DiagnosedNode other) {
             return pairs.stream()
                     .filter(pair -> pair.node().equals(other.node().id()))
                     .findFirst()
@@ -45,8 +45,8 @@ final class NodeConnectivityChecks {
     }
 
     /** Checks both nodes and then, if both are online agents, the path between them in each direction. */
-    public static List<Finding> diagnose(PairMember first, PairMember second) {
-        List<Finding> findings = new ArrayList<>(List.of(checkNodeStatus(first), checkNodeStatus(second)));
+    public static List<DiagnosticResult> diagnose(DiagnosedNode first, DiagnosedNode second) {
+        List<DiagnosticResult> findings = new ArrayList<>(List.of(checkNodeStatus(first), checkNodeStatus(second)));
         if (first.isOnline() && second.isOnline() && !first.isDevice() && !second.isDevice()) {
             findings.add(checkPath(first, second));
             findings.add(checkPath(second, first));
@@ -54,7 +54,7 @@ final class NodeConnectivityChecks {
         return findings;
     }
 
-    private static Finding checkNodeStatus(PairMember member) {
+    private static DiagnosticResult checkNodeStatus(DiagnosedNode member) {
         String status = member.node().standing().status();
         String message = member.name() + " is " + status + ", "
                 + member.node().standing().cause();
@@ -75,7 +75,7 @@ final class NodeConnectivityChecks {
         };
     }
 
-    private static Finding checkPath(PairMember from, PairMember to) {
+    private static DiagnosticResult checkPath(DiagnosedNode from, DiagnosedNode to) {
         String direction = from.name() + " to " + to.name();
         PairInfo pair = from.pairWith(to);
         if (pair == null) {

@@ -1,6 +1,6 @@
 package io.wgfabric.cli.support;
 
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
 import java.io.IOException;
@@ -37,10 +37,10 @@ public final class ApiClientOptions {
     private @Nullable Path dataDir;
 
     /** The manager's own API client if this command was delegated to a manager process; otherwise null. */
-    private @Nullable ControlClient sharedClient;
+    private @Nullable ControlPlaneClient sharedClient;
 
     /** Sends all requests through the given client, ignoring this process's environment. */
-    public void useClient(ControlClient client) {
+    public void useClient(ControlPlaneClient client) {
         sharedClient = client;
     }
 
@@ -65,7 +65,7 @@ public final class ApiClientOptions {
 
     /** Resolves the operator credential file. Precedence: command line, environment, current context. */
     public static @Nullable Path operatorFile(@Nullable String context, @Nullable Path dataDir) throws IOException {
-        ContextStore contexts = ContextStore.forCurrentUser();
+        CliContextStore contexts = CliContextStore.forCurrentUser();
         if (context != null) {
             return contexts.resolve(context);
         }

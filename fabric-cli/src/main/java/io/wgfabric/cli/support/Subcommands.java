@@ -7,7 +7,7 @@ import java.lang.annotation.Target;
 
 /**
  * Declares a command's subcommands, in help order. Picocli's own attribute loads all of them at every start, whereas
- * {@code CommandTree} loads only the one that is invoked.
+ * {@code LazySubcommandLoader} loads only the one that is invoked.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)

@@ -3,7 +3,7 @@ package io.wgfabric.cli.doctor;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.cli.doctor.Finding.Severity;
+import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
 import java.io.IOException;
@@ -19,11 +19,11 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the diagnostics against real managers with injected faults. */
 class DoctorTest extends ClusterTestBase {
-    private List<Finding> diagnose(String name) {
+    private List<DiagnosticResult> diagnose(String name) {
         return Doctor.diagnose(root.resolve(name), null, false, InstantSource.system());
     }
 
-    private static List<String> failures(List<Finding> findings) {
+    private static List<String> failures(List<DiagnosticResult> findings) {
         return findings.stream()
                 .filter(finding -> finding.severity() == Severity.FAILED)
                 .map(finding -> finding.check() + " " + finding.summary())
@@ -35,10 +35,12 @@ class DoctorTest extends ClusterTestBase {
         ManagerServer server = cluster.init("m1");
         int port = server.settings().port();
 
-        List<Finding> healthy = diagnose("m1");
+        List<DiagnosticResult> healthy = diagnose("m1");
         assertEquals(List.of(), failures(healthy));
-        assertTrue(healthy.contains(Finding.ok("manager", "m1 is reachable at 127.0.0.1:" + port)), healthy.toString());
-        assertTrue(healthy.contains(Finding.ok("clock", "in sync with m1")), healthy.toString());
+        assertTrue(
+                healthy.contains(DiagnosticResult.ok("manager", "m1 is reachable at 127.0.0.1:" + port)),
+                healthy.toString());
+        assertTrue(healthy.contains(DiagnosticResult.ok("clock", "in sync with m1")), healthy.toString());
 
         Path key = root.resolve("m1/node/wireguard.json");
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r--r--"));
@@ -92,18 +94,18 @@ class DoctorTest extends ClusterTestBase {
     void checksOnlyManagersFromWorkstation() throws Exception {
         cluster.init("m1");
 
-        List<Finding> findings = Doctor.diagnose(
+        List<DiagnosticResult> findings = Doctor.diagnose(
                 root.resolve("nothing"), root.resolve("m1/operator.json"), true, InstantSource.system());
 
         assertEquals(
                 List.of("manager", "clock", "state"),
-                findings.stream().map(Finding::check).toList());
+                findings.stream().map(DiagnosticResult::check).toList());
         assertEquals(List.of(), failures(findings));
     }
 
     @Test
     void checksPrerequisitesOnHostWithoutNode() {
-        List<Finding> findings = diagnose("nothing");
+        List<DiagnosticResult> findings = diagnose("nothing");
 
         assertEquals("root", findings.get(0).check());
         assertEquals(

@@ -1,13 +1,13 @@
 package io.wgfabric.cli.doctor;
 
-import static io.wgfabric.cli.doctor.FindingAssertions.assertFailed;
-import static io.wgfabric.cli.doctor.FindingAssertions.assertSeverity;
+import static io.wgfabric.cli.doctor.DiagnosticAssertions.assertFailed;
+import static io.wgfabric.cli.doctor.DiagnosticAssertions.assertSeverity;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
-import io.wgfabric.cli.doctor.Finding.Severity;
+import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -29,14 +29,14 @@ class HostChecksTest {
     @TempDir
     private Path tempDir;
 
-    private static Finding findByCheck(List<Finding> findings, String check) {
+    private static DiagnosticResult findByCheck(List<DiagnosticResult> findings, String check) {
         return findings.stream()
                 .filter(finding -> finding.check().equals(check))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private static Finding checkWireGuardGo(String version, boolean ipv6, boolean secondaryAddress) {
+    private static DiagnosticResult checkWireGuardGo(String version, boolean ipv6, boolean secondaryAddress) {
         var host = new WireGuardBackendFactory.HostCapabilities(
                 true, true, false, "wireguard-go", true, version, true, ipv6, secondaryAddress);
         return findByCheck(HostChecks.checkPrograms(host), "wireguard");
@@ -71,7 +71,7 @@ class HostChecksTest {
 
     @Test
     void suggestsPackagesForMissingPrograms() {
-        List<Finding> findings = HostChecks.checkPrograms(new WireGuardBackendFactory.HostCapabilities(
+        List<DiagnosticResult> findings = HostChecks.checkPrograms(new WireGuardBackendFactory.HostCapabilities(
                 false, false, false, "wireguard-go", false, "", false, false, false));
 
         assertTrue(assertFailed(findByCheck(findings, "ip")).endsWith("install the package iproute2"));
@@ -83,7 +83,7 @@ class HostChecksTest {
 
     @Test
     void kernelWireGuardRequiresWgButNotTun() {
-        List<Finding> kernel = HostChecks.checkPrograms(new WireGuardBackendFactory.HostCapabilities(
+        List<DiagnosticResult> kernel = HostChecks.checkPrograms(new WireGuardBackendFactory.HostCapabilities(
                 true, false, true, "wireguard-go", false, "", false, false, false));
 
         assertTrue(assertFailed(findByCheck(kernel, "wg")).endsWith("install the package wireguard-tools"));
@@ -93,7 +93,7 @@ class HostChecksTest {
 
     @Test
     void suggestsUpgradingWireGuardGoWithoutOffloads() {
-        Function<String, Finding> checkVersion = version -> checkWireGuardGo(version, false, false);
+        Function<String, DiagnosticResult> checkVersion = version -> checkWireGuardGo(version, false, false);
 
         assertSeverity(Severity.WARNING, checkVersion.apply("v0.0.20220316"));
         String outdated = checkVersion.apply("v0.0.20220316").toString();
@@ -104,7 +104,7 @@ class HostChecksTest {
 
     @Test
     void prefersOldWireGuardGoOnIpv6Host() {
-        Function<String, Finding> checkVersion = version -> checkWireGuardGo(version, true, false);
+        Function<String, DiagnosticResult> checkVersion = version -> checkWireGuardGo(version, true, false);
 
         assertSeverity(Severity.OK, checkVersion.apply("v0.0.20220316"));
         assertTrue(checkVersion.apply("v0.0.20230223").toString().contains("drops packets to IPv6 peers"));
@@ -112,7 +112,7 @@ class HostChecksTest {
 
     @Test
     void prefersOldWireGuardGoWithSecondaryAddress() {
-        Function<String, Finding> checkVersion = version -> checkWireGuardGo(version, false, true);
+        Function<String, DiagnosticResult> checkVersion = version -> checkWireGuardGo(version, false, true);
 
         assertTrue(checkVersion.apply("v0.0.20230223").toString().contains("replies from this host's primary address"));
         assertSeverity(Severity.OK, checkVersion.apply("v0.0.20220316"));
@@ -150,12 +150,12 @@ class HostChecksTest {
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r-----"));
         Files.setPosixFilePermissions(privateKey, PosixFilePermissions.fromString("rw-------"));
 
-        List<Finding> findings = HostChecks.checkPermissions(
-                HostProbe.fileModes(List.of(tempDir, key, privateKey, tempDir.resolve("sealing.key"))));
+        List<DiagnosticResult> findings = HostChecks.checkPermissions(
+                HostFactsCollector.fileModes(List.of(tempDir, key, privateKey, tempDir.resolve("sealing.key"))));
 
         assertEquals(2, findings.size());
         assertEquals(
-                new Finding(
+                new DiagnosticResult(
                         "rights", Severity.WARNING, tempDir + " is accessible to other users", "chmod 700 " + tempDir),
                 findings.get(0));
         assertEquals(key + " is readable by other users: chmod 600 " + key, assertFailed(findings.get(1)));
@@ -165,11 +165,11 @@ class HostChecksTest {
     void failsOnGroupWritableDirectory() throws Exception {
         Files.setPosixFilePermissions(tempDir, PosixFilePermissions.fromString("rwxrwx---"));
 
-        List<Finding> findings = HostChecks.checkPermissions(HostProbe.fileModes(List.of(tempDir)));
+        List<DiagnosticResult> findings = HostChecks.checkPermissions(HostFactsCollector.fileModes(List.of(tempDir)));
 
         assertEquals(tempDir + " is writable by other users: chmod 700 " + tempDir, assertFailed(findings.get(0)));
         Files.setPosixFilePermissions(tempDir, PosixFilePermissions.fromString("rwx------"));
-        findings = HostChecks.checkPermissions(HostProbe.fileModes(List.of(tempDir)));
+        findings = HostChecks.checkPermissions(HostFactsCollector.fileModes(List.of(tempDir)));
         assertSeverity(Severity.OK, findings.get(0));
     }
 
@@ -180,7 +180,7 @@ class HostChecksTest {
         assertSeverity(Severity.OK, HostChecks.checkInotify(2));
         SortedMap<String, Integer> limits = new TreeMap<>(Map.of("v4", 1024, "v6", 4096));
         assertEquals(
-                List.of(new Finding(
+                List.of(new DiagnosticResult(
                         "limits", Severity.WARNING, "1100 nodes, neighbor table limit 1024", "sysctl -w v4=2200")),
                 HostChecks.checkNeighborLimits(1100, limits));
         assertSeverity(Severity.OK, HostChecks.checkNeighborLimits(100, limits).get(0));
@@ -192,9 +192,9 @@ class HostChecksTest {
 
     @Test
     void probesLocalHost() throws Exception {
-        assertEquals(2, HostProbe.availableInotifyInstances(2));
-        assertTrue(HostProbe.privileges().uid() >= 0);
-        assertTrue(HostProbe.freeBytes(tempDir.resolve("not/there/yet")) > 0);
-        assertFalse(HostProbe.hasInterface("no-such-link"));
+        assertEquals(2, HostFactsCollector.availableInotifyInstances(2));
+        assertTrue(HostFactsCollector.privileges().uid() >= 0);
+        assertTrue(HostFactsCollector.freeBytes(tempDir.resolve("not/there/yet")) > 0);
+        assertFalse(HostFactsCollector.hasInterface("no-such-link"));
     }
 }

@@ -1,11 +1,11 @@
 package io.wgfabric.cli.doctor;
 
-import static io.wgfabric.cli.doctor.FindingAssertions.assertSeverity;
+import static io.wgfabric.cli.doctor.DiagnosticAssertions.assertSeverity;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.cli.ApiResponseFixtures;
-import io.wgfabric.cli.doctor.Finding.Severity;
+import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
 import io.wgfabric.manager.client.FabricClientException;
 import java.time.Duration;
@@ -30,7 +30,7 @@ class ManagerChecksTest {
         return new ManagerReport("m2:7443", null, null, new FabricClientException(status, slug, message));
     }
 
-    private static Finding checkNodeStatus(String status) {
+    private static DiagnosticResult checkNodeStatus(String status) {
         return ManagerChecks.checkNodeStatus(
                 ApiResponseFixtures.node(1, "web-1", "\"cause\":\"odd traffic\",\"status\":\"" + status + "\""),
                 "fabric peer run --data /d");
@@ -39,13 +39,13 @@ class ManagerChecksTest {
     @Test
     void clockSkewWarnsAt30SecondsAndFailsAt5Minutes() {
         assertSeverity(Severity.OK, ManagerChecks.checkClock(reportWithSkew(Duration.ofSeconds(-29))));
-        Finding smallSkew = ManagerChecks.checkClock(reportWithSkew(Duration.ofSeconds(30)));
+        DiagnosticResult smallSkew = ManagerChecks.checkClock(reportWithSkew(Duration.ofSeconds(30)));
         assertSeverity(Severity.WARNING, smallSkew);
         assertEquals(
                 "this host's clock is 30 s behind m1: sync both clocks with NTP before"
                         + " the skew reaches 5 minutes and certificates are rejected",
                 smallSkew.summary());
-        Finding largeSkew = ManagerChecks.checkClock(reportWithSkew(Duration.ofMinutes(-5)));
+        DiagnosticResult largeSkew = ManagerChecks.checkClock(reportWithSkew(Duration.ofMinutes(-5)));
         assertSeverity(Severity.FAILED, largeSkew);
         assertEquals(
                 "this host's clock is 300 s ahead of m1: sync both clocks with NTP;"
@@ -69,7 +69,7 @@ class ManagerChecksTest {
 
     @Test
     void reportsUnreachableUntrustedAndRejectingManagers() {
-        Finding down = ManagerChecks.checkReachability(failedReport(0, "unreachable", "no"));
+        DiagnosticResult down = ManagerChecks.checkReachability(failedReport(0, "unreachable", "no"));
 
         assertSeverity(Severity.FAILED, down);
         assertEquals(
@@ -109,7 +109,7 @@ class ManagerChecksTest {
 
     @Test
     void failsOnDifferentDigestsAtSameRevision() {
-        List<Finding> findings = ManagerChecks.checkState(List.of(
+        List<DiagnosticResult> findings = ManagerChecks.checkState(List.of(
                 report("m1", 7, "aaaaaaaaaaaaaaaa"), report("m2", 7, "bb"), report("m3", 7, "aaaaaaaaaaaaaaaa")));
 
         assertEquals(1, findings.size());
@@ -122,7 +122,8 @@ class ManagerChecksTest {
 
     @Test
     void laggingManagerIsOnlyWarning() {
-        List<Finding> findings = ManagerChecks.checkState(List.of(report("m1", 9, "aa"), report("m2", 7, "bb")));
+        List<DiagnosticResult> findings =
+                ManagerChecks.checkState(List.of(report("m1", 9, "aa"), report("m2", 7, "bb")));
 
         assertEquals(1, findings.size());
         assertSeverity(Severity.WARNING, findings.get(0));
@@ -131,9 +132,10 @@ class ManagerChecksTest {
 
     @Test
     void passesWhenDigestsMatch() {
-        List<Finding> findings = ManagerChecks.checkState(List.of(report("m1", 7, "aa"), report("m2", 7, "aa")));
+        List<DiagnosticResult> findings =
+                ManagerChecks.checkState(List.of(report("m1", 7, "aa"), report("m2", 7, "aa")));
 
-        assertEquals(List.of(Finding.ok("state", "revision 7, digest aa on 2 managers")), findings);
+        assertEquals(List.of(DiagnosticResult.ok("state", "revision 7, digest aa on 2 managers")), findings);
         assertEquals(List.of(), ManagerChecks.checkState(List.of()));
     }
 
@@ -143,7 +145,7 @@ class ManagerChecksTest {
         ManagerReport leaderless =
                 new ManagerReport("m1:7443", Duration.ZERO, ApiResponseFixtures.status(status), null);
 
-        Finding finding = ManagerChecks.checkState(List.of(leaderless)).get(0);
+        DiagnosticResult finding = ManagerChecks.checkState(List.of(leaderless)).get(0);
 
         assertSeverity(Severity.FAILED, finding);
         assertTrue(finding.summary()
@@ -161,7 +163,7 @@ class ManagerChecksTest {
                 "web-1 is quarantined: odd traffic: once resolved, run: fabric node release web-1",
                 checkNodeStatus("quarantined").summary());
         assertEquals(
-                new Finding(
+                new DiagnosticResult(
                         "node",
                         Severity.FAILED,
                         "the managers receive no heartbeats from web-1",

@@ -1,12 +1,12 @@
 package io.wgfabric.cli.doctor;
 
-import static io.wgfabric.cli.doctor.FindingAssertions.assertFailed;
-import static io.wgfabric.cli.doctor.FindingAssertions.assertSeverity;
+import static io.wgfabric.cli.doctor.DiagnosticAssertions.assertFailed;
+import static io.wgfabric.cli.doctor.DiagnosticAssertions.assertSeverity;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.cli.doctor.Finding.Severity;
+import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.doctor.NodeChecks.MtuProbeResult;
 import io.wgfabric.cli.doctor.NodeChecks.PortOwner;
 import io.wgfabric.cli.doctor.NodeChecks.UnderlayPath;
@@ -21,19 +21,19 @@ class NodeChecksTest {
     private static final Instant NOT_AFTER = NOT_BEFORE.plus(Duration.ofDays(7));
     private static final String START_COMMAND = "fabric peer run --data /d";
 
-    private static Finding checkCertificateAtAge(Duration age) {
+    private static DiagnosticResult checkCertificateAtAge(Duration age) {
         return NodeChecks.checkCertificate(
                 NOT_BEFORE, NOT_AFTER, NOT_BEFORE.plus(age), Duration.ofHours(1), START_COMMAND);
     }
 
-    private static Finding checkInterface(boolean exists, boolean portInUse) {
+    private static DiagnosticResult checkInterface(boolean exists, boolean portInUse) {
         return checkInterface(exists, portInUse);
     }
 
     @Test
     void warnsBeforeCertificateExpiresAndFailsAfter() {
         assertSeverity(Severity.OK, checkCertificateAtAge(Duration.ofDays(5)));
-        Finding overdue = checkCertificateAtAge(Duration.ofDays(6));
+        DiagnosticResult overdue = checkCertificateAtAge(Duration.ofDays(6));
         assertSeverity(Severity.WARNING, overdue);
         assertEquals(
                 "valid until 2026-03-08T00:00:00Z, but renewal is overdue:"
@@ -102,11 +102,11 @@ class NodeChecksTest {
         try (DatagramSocket udp = new DatagramSocket(0);
                 ServerSocket tcp = new ServerSocket(0)) {
             port = tcp.getLocalPort();
-            assertTrue(HostProbe.isUdpPortInUse(udp.getLocalPort()));
-            assertTrue(HostProbe.isTcpPortInUse(port));
+            assertTrue(HostFactsCollector.isUdpPortInUse(udp.getLocalPort()));
+            assertTrue(HostFactsCollector.isTcpPortInUse(port));
         }
-        assertFalse(HostProbe.isTcpPortInUse(port));
-        Finding inUse = NodeChecks.checkPortAvailable("51820/udp", "--wireguard-port", true);
+        assertFalse(HostFactsCollector.isTcpPortInUse(port));
+        DiagnosticResult inUse = NodeChecks.checkPortAvailable("51820/udp", "--wireguard-port", true);
         assertSeverity(Severity.WARNING, inUse);
         assertEquals(
                 "51820/udp is in use by another process: choose another port with --wireguard-port", inUse.summary());
@@ -146,9 +146,12 @@ class NodeChecksTest {
     @Test
     void parsesMtuFromPingOutput() {
         assertEquals(
-                1400, HostProbe.parseReportedMtu("From 10.0.0.1 icmp_seq=1 Frag needed and DF set (mtu = 1400)\n"));
-        assertEquals(1320, HostProbe.parseReportedMtu("ping: local error: message too long, mtu=1320\n"));
-        assertEquals(1280, HostProbe.parseReportedMtu("From fd00::1 icmp_seq=1 Packet too big: mtu=1280\n"));
-        assertEquals(0, HostProbe.parseReportedMtu("1 packets transmitted, 0 received, 100% packet loss, time 0ms\n"));
+                1400,
+                HostFactsCollector.parseReportedMtu("From 10.0.0.1 icmp_seq=1 Frag needed and DF set (mtu = 1400)\n"));
+        assertEquals(1320, HostFactsCollector.parseReportedMtu("ping: local error: message too long, mtu=1320\n"));
+        assertEquals(1280, HostFactsCollector.parseReportedMtu("From fd00::1 icmp_seq=1 Packet too big: mtu=1280\n"));
+        assertEquals(
+                0,
+                HostFactsCollector.parseReportedMtu("1 packets transmitted, 0 received, 100% packet loss, time 0ms\n"));
     }
 }

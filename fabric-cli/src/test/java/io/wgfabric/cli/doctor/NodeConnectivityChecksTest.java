@@ -15,11 +15,11 @@ class NodeConnectivityChecksTest {
     private static final NodeId WEB = new NodeId("n-0000000000001");
     private static final NodeId DB = new NodeId("n-0000000000002");
 
-    private static NodeConnectivityChecks.PairMember member(String name, String status, PairInfo... pairs) {
+    private static NodeConnectivityChecks.DiagnosedNode member(String name, String status, PairInfo... pairs) {
         NodeInfo node = ApiResponseFixtures.node(name.equals("web") ? 1 : 2, name, """
                 "status":"%s","cause":"sending heartbeats",
                 "endpoints":{"addresses":[],"mainPort":51820,"sparePort":51821}""".formatted(status));
-        return new NodeConnectivityChecks.PairMember(node, List.of(pairs));
+        return new NodeConnectivityChecks.DiagnosedNode(node, List.of(pairs));
     }
 
     private static PairInfo pair(NodeId node, String path, @Nullable NodeName via, @Nullable Long handshakeSeconds) {
@@ -27,7 +27,7 @@ class NodeConnectivityChecksTest {
     }
 
     private static List<String> diagnose(
-            NodeConnectivityChecks.PairMember first, NodeConnectivityChecks.PairMember second) {
+            NodeConnectivityChecks.DiagnosedNode first, NodeConnectivityChecks.DiagnosedNode second) {
         return NodeConnectivityChecks.diagnose(first, second).stream()
                 .map(finding -> finding.severity().label() + ' ' + finding.summary())
                 .toList();

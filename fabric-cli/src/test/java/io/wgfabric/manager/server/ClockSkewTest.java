@@ -66,10 +66,10 @@ class ClockSkewTest extends ClusterTestBase {
         }
     }
 
-    private static ServerEnvironment environment(InstantSource clock) {
-        ServerEnvironment defaults = TestCluster.environment();
+    private static ManagerDependencies environment(InstantSource clock) {
+        ManagerDependencies defaults = TestCluster.environment();
         // With this lifetime, a new certificate appears due for renewal to a clock that is two days ahead.
-        return new ServerEnvironment(
+        return new ManagerDependencies(
                         RestServer.FRONTEND,
                         defaults.logFactory(),
                         defaults.agentLauncher(),

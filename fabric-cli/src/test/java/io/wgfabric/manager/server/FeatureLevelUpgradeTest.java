@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 @Tag("integration")
 class FeatureLevelUpgradeTest extends ClusterTestBase {
-    private final ServerEnvironment oldVersion = TestCluster.environment().withFeatureLevel(FeatureLevels.INITIAL);
+    private final ManagerDependencies oldVersion = TestCluster.environment().withFeatureLevel(FeatureLevels.INITIAL);
 
     /** Waits until an upgraded manager has reconnected and announced the features that it now supports. */
     private static void awaitUpgraded(ManagerServer server) {
@@ -69,7 +69,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
         for (int i = 0; i < 3; i++) {
             assertEquals(
                     FeatureLevels.INITIAL, featureLevel(servers.get(2)), "feature level before upgrading m" + (i + 1));
-            ControlException tooEarly = assertThrows(ControlException.class, this::rotateSealingKey);
+            ControlPlaneException tooEarly = assertThrows(ControlPlaneException.class, this::rotateSealingKey);
             assertEquals("level-too-low", tooEarly.slug());
             assertTrue(String.valueOf(tooEarly.getMessage()).contains("m3"), tooEarly.getMessage());
             servers.get(i).close();
@@ -88,7 +88,8 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
                         && entry.outcome().equals("accepted")
                         && entry.actor().kind() == Actor.Kind.SYSTEM));
 
-        ControlException error = assertThrows(ControlException.class, () -> cluster.join("m4", token, oldVersion));
+        ControlPlaneException error =
+                assertThrows(ControlPlaneException.class, () -> cluster.join("m4", token, oldVersion));
         assertEquals("level-too-low", error.slug());
         assertFalse(Files.exists(cluster.dataDirectory("m4")));
         assertEquals(2, view(manager).tokens().iterator().next().used());

@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
@@ -38,7 +38,7 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
     /** The progress messages that the managers printed while waiting. */
     private final ConcurrentLinkedQueue<String> progressMessages = new ConcurrentLinkedQueue<>();
 
-    private final ServerEnvironment environment = new ServerEnvironment(
+    private final ManagerDependencies environment = new ManagerDependencies(
             RestServer.FRONTEND,
             ReplicatedLogFactory::jgroups,
             TestCluster.environment().agentLauncher(),
@@ -186,7 +186,7 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
             Files.writeString(hosts, "127.0.0.1 localhost\n192.0.2.1 m1.example.net\n");
             manager.awaitOutput("is running at revision");
 
-            ControlClient operator =
+            ControlPlaneClient operator =
                     ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(manager.dataDirectory()));
             operator.setManagers(List.of(manager.api()));
             awaitEndpoint(operator, "192.0.2.1");
@@ -195,7 +195,7 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
         }
     }
 
-    private static void awaitEndpoint(ControlClient operator, String address) {
+    private static void awaitEndpoint(ControlPlaneClient operator, String address) {
         await().atMost(TIMEOUT)
                 .until(() -> operator.call("GET", "/v1/nodes/m1", null, JsonNode.class)
                         .toString()

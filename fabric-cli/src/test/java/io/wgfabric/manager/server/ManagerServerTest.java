@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.CapturedCliResult;
@@ -68,7 +68,7 @@ class ManagerServerTest extends ClusterTestBase {
         await().until(() -> second.fabric().log().status().voters().size() == 3);
         first.close();
 
-        ControlClient client = cluster.operatorClient("m2");
+        ControlPlaneClient client = cluster.operatorClient("m2");
         JsonNode created = client.call("POST", "/v1/tokens", Map.of("role", "peer"), JsonNode.class);
         ManagerServer restarted = cluster.run("m1");
 
@@ -166,7 +166,7 @@ class ManagerServerTest extends ClusterTestBase {
     }
 
     /** Returns an environment that wraps each log in a {@link FaultInjectingLog} and adds it to the given list. */
-    private static ServerEnvironment faultInjectingEnvironment(List<FaultInjectingLog> logs) {
+    private static ManagerDependencies faultInjectingEnvironment(List<FaultInjectingLog> logs) {
         return TestCluster.environment(config -> {
             FaultInjectingLog log = new FaultInjectingLog(ReplicatedLogFactory.jgroups(config));
             logs.add(log);
@@ -201,7 +201,7 @@ class ManagerServerTest extends ClusterTestBase {
         String token = TestCluster.issueToken(first, Role.MGMT, 1);
         String altered = token.substring(0, token.length() - 6) + "AAAAAA";
 
-        ControlException error = assertThrows(ControlException.class, () -> cluster.join("m2", altered));
+        ControlPlaneException error = assertThrows(ControlPlaneException.class, () -> cluster.join("m2", altered));
 
         assertEquals("token-malformed", error.slug());
         assertFalse(Files.exists(cluster.dataDirectory("m2")));
@@ -213,7 +213,7 @@ class ManagerServerTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         String token = TestCluster.issueToken(first, Role.PEER, 1);
 
-        ControlException error = assertThrows(ControlException.class, () -> cluster.join("m2", token));
+        ControlPlaneException error = assertThrows(ControlPlaneException.class, () -> cluster.join("m2", token));
 
         assertEquals("token-wrong-role", error.slug());
         assertFalse(Files.exists(cluster.dataDirectory("m2")));
@@ -364,7 +364,7 @@ class ManagerServerTest extends ClusterTestBase {
         Files.createDirectory(dataDirectory);
         Files.writeString(dataDirectory.resolve("mine.txt"), "unrelated file");
 
-        ServerEnvironment broken = TestCluster.environment(config -> {
+        ManagerDependencies broken = TestCluster.environment(config -> {
             throw new IllegalStateException("simulated log failure");
         });
         assertThrows(IllegalStateException.class, () -> cluster.init("m1", broken));

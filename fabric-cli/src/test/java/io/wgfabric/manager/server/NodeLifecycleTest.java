@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.state.FeatureLevels;
@@ -44,7 +44,7 @@ class NodeLifecycleTest extends ClusterTestBase {
         assertTrue(token.path("needsApproval").asBoolean());
         TestPeer peer = TestPeer.join(root.resolve("web-1"), token.path("token").asString());
 
-        ControlException pendingError = assertThrows(ControlException.class, peer::fetchNetmap);
+        ControlPlaneException pendingError = assertThrows(ControlPlaneException.class, peer::fetchNetmap);
         assertEquals("node-pending", pendingError.slug());
         assertTrue(String.valueOf(pendingError.getMessage()).endsWith("fabric node approve web-1"));
         assertEquals("pending", json("node", "show", "web-1").path("status").asString());
@@ -68,7 +68,7 @@ class NodeLifecycleTest extends ClusterTestBase {
 
         assertEquals(
                 "node-quarantined",
-                assertThrows(ControlException.class, peer::fetchNetmap).slug());
+                assertThrows(ControlPlaneException.class, peer::fetchNetmap).slug());
         await().atMost(Duration.ofSeconds(30))
                 .until(() ->
                         !json("node", "show", "web-1").path("status").asString().equals("quarantined"));
@@ -106,7 +106,7 @@ class NodeLifecycleTest extends ClusterTestBase {
         runCli(0, "node", "remove", "web-2", "--reason", "stolen");
         assertEquals(
                 "token-revoked",
-                assertThrows(ControlException.class, () -> TestPeer.join(root.resolve("web-2b"), tokenText))
+                assertThrows(ControlPlaneException.class, () -> TestPeer.join(root.resolve("web-2b"), tokenText))
                         .slug());
         assertEquals(2, json("node", "list").size());
     }

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.ManagerEndpoints;
@@ -41,7 +41,7 @@ import org.junit.jupiter.api.function.Executable;
 @Timeout(180)
 @Tag("integration")
 class SealingKeyTest extends ClusterTestBase {
-    private static ServerEnvironment withPassphrase(@Nullable String passphrase) {
+    private static ManagerDependencies withPassphrase(@Nullable String passphrase) {
         return TestCluster.environment()
                 .withPassphrase(required -> passphrase == null ? null : passphrase.getBytes(StandardCharsets.UTF_8));
     }
@@ -73,7 +73,7 @@ class SealingKeyTest extends ClusterTestBase {
     void retriedRotationIsIdempotent() throws Exception {
         ManagerServer first = cluster.init("m1");
         awaitManagerKeys(first, 1);
-        ControlClient client = cluster.operatorClient("m1");
+        ControlPlaneClient client = cluster.operatorClient("m1");
         String path = "/v1/sealing-key/rotate";
         String response = client.call("POST", path, null, String.class, "once");
         await().until(() -> hasCurrentKey("m1", first));
@@ -81,8 +81,8 @@ class SealingKeyTest extends ClusterTestBase {
         assertEquals(response, client.call("POST", path, null, String.class, "once"));
         assertEquals(2, view(first).sealingKeyState().generation());
         client.call("POST", "/v1/tokens", Map.of("role", "peer"), String.class, "another");
-        ControlException reused =
-                assertThrows(ControlException.class, () -> client.call("POST", path, null, String.class, "another"));
+        ControlPlaneException reused = assertThrows(
+                ControlPlaneException.class, () -> client.call("POST", path, null, String.class, "another"));
         assertEquals("request-id-reused", reused.slug());
         client.call("POST", path, null, String.class, "twice");
         assertEquals(3, view(first).sealingKeyState().generation());
@@ -222,7 +222,7 @@ class SealingKeyTest extends ClusterTestBase {
         String altered = token.substring(0, token.length() - 6) + "AAAAAA";
 
         assertThrows(
-                ControlException.class,
+                ControlPlaneException.class,
                 () -> ManagerServer.join(cluster.dataDirectory("m2"), settings, altered, TestCluster.environment()));
 
         assertFalse(Files.exists(customPath));

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.common.RequestId;
@@ -29,7 +29,7 @@ import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.PresharedKeyResponse;
 import io.wgfabric.manager.storage.DataDirectory;
-import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
 import io.wgfabric.manager.storage.SealingKeyFile;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -191,7 +191,7 @@ class SecretLeakTest {
 
     private String adminCredential() throws IOException {
         Path file = DataDirectory.operatorFile(cluster.dataDirectory("m1"));
-        return OperatorFile.read(file).credential();
+        return OperatorCredentialFile.read(file).credential();
     }
 
     private void registerKeys(ManagerServer server, byte[] sealingKey) throws IOException {
@@ -325,9 +325,9 @@ class SecretLeakTest {
     /** Returns the stack trace of the error that a node reports when its join is rejected. */
     private static byte[] joinErrorTrace(ManagerServer server, String token) {
         List<String> managers = List.of("127.0.0.1:" + server.settings().port());
-        ControlClient client = new ControlClient(TlsContexts.context(trust(server)), managers, null);
-        ControlException error = assertThrows(
-                ControlException.class,
+        ControlPlaneClient client = new ControlPlaneClient(TlsContexts.context(trust(server)), managers, null);
+        ControlPlaneException error = assertThrows(
+                ControlPlaneException.class,
                 () -> client.call("POST", "/v1/join", joinRequest(token, KeyPairs.generateP256()), JoinResponse.class));
         assertEquals("token-malformed", error.slug());
         return stackTrace(error);
@@ -399,7 +399,7 @@ class SecretLeakTest {
         try (ManagerProcess first = new ManagerProcess(root, marker);
                 ManagerProcess second = new ManagerProcess(root, marker + "2")) {
             first.init(Map.of("FABRIC_PASSPHRASE", passphrase));
-            ControlClient admin = ManagerApiClientFactory.forDataDirectory(first.dataDirectory());
+            ControlPlaneClient admin = ManagerApiClientFactory.forDataDirectory(first.dataDirectory());
             Map<String, Object> request = Map.of("role", "mgmt", "uses", 1);
             JsonNode created = TestPeer.withRetry(admin, "POST", "/v1/tokens", request, JsonNode.class);
             String token = created.path("token").asString("");

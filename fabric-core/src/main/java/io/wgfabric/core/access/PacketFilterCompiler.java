@@ -2,8 +2,8 @@ package io.wgfabric.core.access;
 
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.Selector;
-import io.wgfabric.api.policy.Selector.Kind;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.policy.PolicySelector.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -14,20 +14,20 @@ import java.util.TreeSet;
 /** Compiles an access policy into per-node packet filters for a fixed set of nodes. Not thread-safe. */
 public final class PacketFilterCompiler {
     private final List<AccessRule> rules;
-    private final Collection<FlowEndpoint> nodes;
+    private final Collection<TrafficEndpoint> nodes;
     private final List<Prefix> pools;
 
     private final Map<Integer, List<Prefix>> sourcesByRuleIndex = new HashMap<>();
 
     /** Creates a compiler for ACL rules whose groups are already expanded. The pools must cover all nodes. */
-    public PacketFilterCompiler(List<AccessRule> rules, Collection<FlowEndpoint> nodes, List<Prefix> pools) {
+    public PacketFilterCompiler(List<AccessRule> rules, Collection<TrafficEndpoint> nodes, List<Prefix> pools) {
         this.rules = List.copyOf(rules);
         this.nodes = nodes;
         this.pools = List.copyOf(pools);
     }
 
     /** Returns the allow rules for traffic to a node and its subnet routes, which include a /0 for an exit node. */
-    public List<FilterRule> compile(FlowEndpoint node, List<Prefix> subnetRoutes) {
+    public List<FilterRule> compile(TrafficEndpoint node, List<Prefix> subnetRoutes) {
         List<FilterRule> filter = new ArrayList<>();
         for (int i = 0; i < rules.size(); i++) {
             AccessRule rule = rules.get(i);
@@ -46,7 +46,7 @@ public final class PacketFilterCompiler {
     }
 
     /** Returns the allow rules that a gateway applies for devices (and their subnets), which have no packet filter. */
-    public List<FilterRule> compileForDevices(List<FlowEndpoint> devices, List<Prefix> subnetRoutes) {
+    public List<FilterRule> compileForDevices(List<TrafficEndpoint> devices, List<Prefix> subnetRoutes) {
         List<FilterRule> filter = new ArrayList<>();
         for (int i = 0; i < rules.size(); i++) {
             AccessRule rule = rules.get(i);
@@ -62,9 +62,9 @@ public final class PacketFilterCompiler {
     }
 
     /** Returns the parts of a node's subnet routes that the selectors match. */
-    private static List<Prefix> matchingSubnets(List<Selector> to, List<Prefix> subnetRoutes) {
+    private static List<Prefix> matchingSubnets(List<PolicySelector> to, List<Prefix> subnetRoutes) {
         TreeSet<Prefix> matches = new TreeSet<>();
-        for (Selector selector : to) {
+        for (PolicySelector selector : to) {
             for (Prefix network : subnetRoutes) {
                 if (selector.kind() == Kind.INTERNET && network.length() == 0) {
                     matches.add(network);
@@ -82,9 +82,9 @@ public final class PacketFilterCompiler {
                 ruleIndex, i -> resolveSources(rules.get(i).from()));
     }
 
-    private List<Prefix> resolveSources(List<Selector> from) {
+    private List<Prefix> resolveSources(List<PolicySelector> from) {
         TreeSet<Prefix> prefixes = new TreeSet<>();
-        if (from.contains(Selector.ANY)) {
+        if (from.contains(PolicySelector.ANY)) {
             prefixes.addAll(pools);
         } else {
             nodes.stream().filter(node -> node.matches(from)).forEach(node -> prefixes.addAll(node.prefixes()));

@@ -6,7 +6,7 @@ import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessPolicy.AccessTest;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.policy.PolicySelector;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
@@ -29,10 +29,10 @@ public final class PolicyEvaluator {
 
     private final AccessPolicy policy;
     private final List<AccessRule> rules;
-    private final Collection<FlowEndpoint> nodes;
+    private final Collection<TrafficEndpoint> nodes;
 
     /** Creates an evaluator for a policy that has no {@link AccessPolicy#validationError}. */
-    public PolicyEvaluator(AccessPolicy policy, Collection<FlowEndpoint> nodes) {
+    public PolicyEvaluator(AccessPolicy policy, Collection<TrafficEndpoint> nodes) {
         this.policy = policy;
         rules = policy.expandedRules();
         this.nodes = List.copyOf(nodes);
@@ -48,7 +48,7 @@ public final class PolicyEvaluator {
     public record ConnectivityChange(long pairs, long newlyDenied, long newlyAllowed) {}
 
     /** Returns the zero-based index of the first rule that allows the traffic on all of the given ports. */
-    public OptionalInt firstMatchingRule(FlowEndpoint from, FlowEndpoint to, PortRange ports) {
+    public OptionalInt firstMatchingRule(TrafficEndpoint from, TrafficEndpoint to, PortRange ports) {
         return IntStream.range(0, rules.size())
                 .filter(i -> rules.get(i).allows(ports)
                         && from.matches(rules.get(i).from())
@@ -63,8 +63,8 @@ public final class PolicyEvaluator {
         for (AccessTest test : policy.tests()) {
             number++;
             String failed = "test " + number + " failed: " + test.from();
-            List<FlowEndpoint> from = resolve(test.from());
-            List<FlowEndpoint> to = resolve(test.to());
+            List<TrafficEndpoint> from = resolve(test.from());
+            List<TrafficEndpoint> to = resolve(test.to());
             for (PortRange ports : orEmpty(test.allow())) {
                 if (!isAllowed(from, to, ports, true)) {
                     failures.add(failed + " cannot reach " + test.to() + " on " + ports);
@@ -84,29 +84,30 @@ public final class PolicyEvaluator {
     }
 
     /** Returns the nodes or subnets that an ACL selector matches, or a placeholder if no such node exists yet. */
-    private List<FlowEndpoint> resolve(Selector selector) {
-        List<FlowEndpoint> endpoints = new ArrayList<>();
-        for (Selector member : policy.expandGroups(List.of(selector))) {
-            List<FlowEndpoint> matchingNodes =
+    private List<TrafficEndpoint> resolve(PolicySelector selector) {
+        List<TrafficEndpoint> endpoints = new ArrayList<>();
+        for (PolicySelector member : policy.expandGroups(List.of(selector))) {
+            List<TrafficEndpoint> matchingNodes =
                     nodes.stream().filter(node -> node.matches(member)).toList();
             endpoints.addAll(matchingNodes.isEmpty() ? List.of(placeholder(member)) : matchingNodes);
         }
         return endpoints;
     }
 
-    private static FlowEndpoint placeholder(Selector selector) {
+    private static TrafficEndpoint placeholder(PolicySelector selector) {
         return switch (selector.kind()) {
-            case TAG -> new FlowEndpoint(null, Role.PEER, Set.of(selector.value()), List.of());
-            case NODE -> new FlowEndpoint(new NodeName(selector.value()), Role.PEER, Set.of(), List.of());
-            case ROLE -> new FlowEndpoint(null, selector.role(), Set.of(), List.of());
-            case NETWORK -> FlowEndpoint.of(selector.prefix());
-            case INTERNET -> new FlowEndpoint(null, null, Set.of(), List.of());
-            case ANY, GROUP -> new FlowEndpoint(null, Role.PEER, Set.of(), List.of());
+            case TAG -> new TrafficEndpoint(null, Role.PEER, Set.of(selector.value()), List.of());
+            case NODE -> new TrafficEndpoint(new NodeName(selector.value()), Role.PEER, Set.of(), List.of());
+            case ROLE -> new TrafficEndpoint(null, selector.role(), Set.of(), List.of());
+            case NETWORK -> TrafficEndpoint.of(selector.prefix());
+            case INTERNET -> new TrafficEndpoint(null, null, Set.of(), List.of());
+            case ANY, GROUP -> new TrafficEndpoint(null, Role.PEER, Set.of(), List.of());
         };
     }
 
     /** Returns whether the policy allows any port for any source and destination, or all if {@code requireAll}. */
-    private boolean isAllowed(List<FlowEndpoint> from, List<FlowEndpoint> to, PortRange ports, boolean requireAll) {
+    private boolean isAllowed(
+            List<TrafficEndpoint> from, List<TrafficEndpoint> to, PortRange ports, boolean requireAll) {
         List<AccessRule> relevantRules = rules.stream()
                 .filter(rule -> orAll(rule.ports()).stream().anyMatch(ports::overlaps))
                 .toList();
@@ -120,7 +121,7 @@ public final class PolicyEvaluator {
                         .allMatch(target -> ports.isCoveredBy(allowedPorts(relevantRules, source, target))));
     }
 
-    private static Set<BitSet> distinctMatches(List<AccessRule> rules, List<FlowEndpoint> ends, boolean asSource) {
+    private static Set<BitSet> distinctMatches(List<AccessRule> rules, List<TrafficEndpoint> ends, boolean asSource) {
         return ends.stream().map(end -> matchingRules(rules, end, asSource)).collect(Collectors.toSet());
     }
 
@@ -129,7 +130,7 @@ public final class PolicyEvaluator {
     }
 
     /** Returns the indexes of the rules that match an endpoint as their source or as their destination. */
-    private static BitSet matchingRules(List<AccessRule> rules, FlowEndpoint endpoint, boolean asSource) {
+    private static BitSet matchingRules(List<AccessRule> rules, TrafficEndpoint endpoint, boolean asSource) {
         BitSet matches = new BitSet(rules.size());
         for (int i = 0; i < rules.size(); i++) {
             AccessRule rule = rules.get(i);
@@ -139,7 +140,7 @@ public final class PolicyEvaluator {
     }
 
     /** A group of nodes that match the same ACL rules in both the new and the old access policy. */
-    private record NodeClass(
+    private record EquivalentNodeGroup(
             BitSet newSourceRules, BitSet newTargetRules, BitSet oldSourceRules, BitSet oldTargetRules) {}
 
     /**
@@ -148,11 +149,11 @@ public final class PolicyEvaluator {
      */
     public @Nullable ConnectivityChange impactComparedTo(@Nullable AccessPolicy previous) {
         List<AccessRule> oldRules = previous == null
-                ? List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.ANY), null))
+                ? List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.ANY), null))
                 : previous.expandedRules();
-        Map<NodeClass, Integer> classSizes = new HashMap<>();
-        for (FlowEndpoint node : nodes) {
-            NodeClass nodeClass = new NodeClass(
+        Map<EquivalentNodeGroup, Integer> classSizes = new HashMap<>();
+        for (TrafficEndpoint node : nodes) {
+            EquivalentNodeGroup nodeClass = new EquivalentNodeGroup(
                     matchingRules(rules, node, true),
                     matchingRules(rules, node, false),
                     matchingRules(oldRules, node, true),
@@ -164,8 +165,8 @@ public final class PolicyEvaluator {
         }
         long newlyDenied = 0;
         long newlyAllowed = 0;
-        for (Map.Entry<NodeClass, Integer> from : classSizes.entrySet()) {
-            for (Map.Entry<NodeClass, Integer> to : classSizes.entrySet()) {
+        for (Map.Entry<EquivalentNodeGroup, Integer> from : classSizes.entrySet()) {
+            for (Map.Entry<EquivalentNodeGroup, Integer> to : classSizes.entrySet()) {
                 boolean same = from.getKey().equals(to.getKey());
                 long pairs = (long) from.getValue() * (same ? to.getValue() - 1 : to.getValue());
                 List<PortRange> newPorts = allowedPorts(

@@ -1,6 +1,6 @@
 package io.wgfabric.core.codec;
 
-import io.wgfabric.api.Cursor;
+import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -14,7 +14,7 @@ import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.TunnelReport;
-import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.policy.PolicySelector;
 import java.io.ByteArrayOutputStream;
 import java.util.Base64;
 import java.util.HashMap;
@@ -73,8 +73,8 @@ public final class JsonRecordCodec {
             new StringFormat<>(RequestId.class, RequestId::parse),
             new StringFormat<>(NodeName.class, NodeName::parse),
             new StringFormat<>(TunnelReport.class, TunnelReport::parse),
-            new StringFormat<>(Selector.class, Selector::parse),
-            new StringFormat<>(Cursor.class, Cursor::parse),
+            new StringFormat<>(PolicySelector.class, PolicySelector::parse),
+            new StringFormat<>(AuditLogCursor.class, AuditLogCursor::parse),
             new StringFormat<>(PortRange.class, PortRange::parse),
             new StringFormat<>(
                     Bytes.class,

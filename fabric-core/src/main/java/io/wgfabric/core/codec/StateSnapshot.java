@@ -17,7 +17,7 @@ import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.model.AddressAllocator;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.core.state.model.IdempotencyTable;
 import io.wgfabric.core.state.model.IdempotencyTable.StoredOutcome;
@@ -67,13 +67,13 @@ record StateSnapshot(
     record CompletedRequest(IdempotencyTable.RequestKey asked, Bytes fingerprint, Outcome outcome, Instant time) {}
 
     record AuditLogSnapshot(long count, Bytes last, List<AuditEntry> entries) {
-        static @Nullable AuditLogSnapshot of(AuditChain chain) {
+        static @Nullable AuditLogSnapshot of(AuditLogHashChain chain) {
             List<AuditEntry> entries = List.copyOf(chain.entries().values());
             return chain.count() == 0 ? null : new AuditLogSnapshot(chain.count(), chain.lastHash(), entries);
         }
 
-        AuditChain toChain() {
-            return new AuditChain(
+        AuditLogHashChain toChain() {
+            return new AuditLogHashChain(
                     entries.stream().collect(TreePMap.toTreePMap(AuditEntry::number, entry -> entry)), count, last);
         }
     }
@@ -169,7 +169,7 @@ record StateSnapshot(
                 addressBook(leases),
                 requestTable(),
                 new AuditLogSnapshot(auditCount, auditLast, audit).toChain(),
-                routine == null ? AuditChain.empty() : routine.toChain());
+                routine == null ? AuditLogHashChain.empty() : routine.toChain());
     }
 
     private AddressAllocator addressBook(TreePMap<Address, NodeId> leases) {

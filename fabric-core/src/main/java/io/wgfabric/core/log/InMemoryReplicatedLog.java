@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 public final class InMemoryReplicatedLog implements ReplicatedLog {
     private static final String SELF = "self";
 
-    private @Nullable Replica replica;
+    private @Nullable ReplicatedStateMachine replica;
     private long index;
     private boolean closed;
 
     @Override
-    public synchronized void start(Replica newReplica) {
+    public synchronized void start(ReplicatedStateMachine newReplica) {
         replica = newReplica;
     }
 

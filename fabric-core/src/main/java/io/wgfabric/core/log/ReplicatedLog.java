@@ -17,10 +17,10 @@ public interface ReplicatedLog extends AutoCloseable {
      *
      * @throws ReplicatedLogException if the stored log is corrupt or belongs to another member; the message explains the fix
      */
-    void start(Replica replica);
+    void start(ReplicatedStateMachine replica);
 
     /**
-     * Appends a command through the leader and completes with the result of {@link Replica#apply} once the command is
+     * Appends a command through the leader and completes with the result of {@link ReplicatedStateMachine#apply} once the command is
      * durable on a quorum and applied locally.
      *
      * <p>The stage always completes within the timeout. On failure, {@link ReplicatedLogException#outcome()} reports whether the
@@ -70,7 +70,7 @@ public interface ReplicatedLog extends AutoCloseable {
     }
 
     /** Sets the listener for latency measurements. A log without a disk never calls it. */
-    default void setMetricsListener(LogMetricsListener listener) {}
+    default void setMetricsListener(RaftLogMetricsListener listener) {}
 
     /** Returns the size of this member's latest snapshot on disk in bytes, or 0 if there is none. */
     default long snapshotBytes() {

@@ -18,7 +18,7 @@ import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
-import io.wgfabric.core.replica.OfflineReplica;
+import io.wgfabric.core.replica.OfflineStateLoader;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.state.SigningKeyHandler;
 import io.wgfabric.core.state.model.FabricState;
@@ -49,7 +49,7 @@ public final class ClusterKeyring {
     private static final String NETMAP_KEY = SigningKeyHandler.keyName(SigningKeyType.CONFIG, 1);
     private static final Logger LOGGER = System.getLogger(ClusterKeyring.class.getName());
 
-    private record UnsealedKeys(
+    private record DecryptedSigningKeys(
             SigningKeyGenerations tokenKeys,
             SigningKeyGenerations netmapKeys,
             SigningKeyGenerations caKeys,
@@ -64,7 +64,7 @@ public final class ClusterKeyring {
     private final Duration nodeCertLifetime;
     private final Supplier<FabricView> views;
     private final Function<FabricView, SecretCipher> sealers;
-    private volatile UnsealedKeys unsealed;
+    private volatile DecryptedSigningKeys unsealed;
     private volatile TrustState trust;
 
     private ClusterKeyring(
@@ -125,7 +125,7 @@ public final class ClusterKeyring {
                 view.signingKeyGenerations(SigningKeyType.AUTHORITY), TrustBundle.of(Netmap.caCertificates(view)));
     }
 
-    private static UnsealedKeys unsealKeys(
+    private static DecryptedSigningKeys unsealKeys(
             ClusterId cluster, TrustState trust, Duration nodeCertLifetime, FabricView view, SecretCipher sealer) {
         SigningKeyGenerations tokenKeys = view.signingKeyGenerations(SigningKeyType.TOKEN);
         SigningKeyGenerations netmapKeys = view.signingKeyGenerations(SigningKeyType.CONFIG);
@@ -139,7 +139,7 @@ public final class ClusterKeyring {
         String netmapKey = SigningKeyHandler.keyName(SigningKeyType.CONFIG, netmapKeys.used());
         String caKey = SigningKeyHandler.keyName(
                 SigningKeyType.AUTHORITY, trust.caKeys().used());
-        return new UnsealedKeys(
+        return new DecryptedSigningKeys(
                 tokenKeys,
                 netmapKeys,
                 trust.caKeys(),
@@ -153,9 +153,9 @@ public final class ClusterKeyring {
     }
 
     /** Returns the latest signing keys, or the previous ones while the latest cannot be decrypted. */
-    private UnsealedKeys currentKeys() {
+    private DecryptedSigningKeys currentKeys() {
         FabricView view = views.get();
-        UnsealedKeys current = unsealed;
+        DecryptedSigningKeys current = unsealed;
         if (isCurrent(view, current)) {
             return current;
         }
@@ -176,7 +176,7 @@ public final class ClusterKeyring {
         }
     }
 
-    private static boolean isCurrent(FabricView view, UnsealedKeys unsealed) {
+    private static boolean isCurrent(FabricView view, DecryptedSigningKeys unsealed) {
         return unsealed.tokenKeys().equals(view.signingKeyGenerations(SigningKeyType.TOKEN))
                 && unsealed.netmapKeys().equals(view.signingKeyGenerations(SigningKeyType.CONFIG))
                 && unsealed.caKeys().equals(view.signingKeyGenerations(SigningKeyType.AUTHORITY));
@@ -232,6 +232,6 @@ public final class ClusterKeyring {
 
     /** Creates a backup of the state, encrypted with the key that protects the cluster's secrets. */
     public byte[] backup(FabricState state, Instant now) {
-        return Backup.seal(state, sealers.apply(OfflineReplica.viewOf(state)), now);
+        return Backup.seal(state, sealers.apply(OfflineStateLoader.viewOf(state)), now);
     }
 }

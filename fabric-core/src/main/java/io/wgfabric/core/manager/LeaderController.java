@@ -38,7 +38,7 @@ public final class LeaderController {
     private final FeatureLevelController featureLevel;
     private final SigningKeyController signingKeys;
     private final NodeKeyRotationController keyRotations;
-    private final FailoverController failover;
+    private final RouteFailoverController failover;
     private final NodeExpiryController expiry;
 
     /** Creates the control loop. The presence tracker's clock measures elapsed time; {@code clock} dates commands. */
@@ -50,7 +50,7 @@ public final class LeaderController {
         this.featureLevel = new FeatureLevelController(submitter);
         this.signingKeys = new SigningKeyController(submitter, clock);
         this.keyRotations = new NodeKeyRotationController(submitter, presence);
-        this.failover = new FailoverController(submitter, presence);
+        this.failover = new RouteFailoverController(submitter, presence);
         this.expiry = new NodeExpiryController(submitter, presence);
     }
 

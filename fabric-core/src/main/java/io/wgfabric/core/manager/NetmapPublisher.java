@@ -3,10 +3,10 @@ package io.wgfabric.core.manager;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.core.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.PublishedNetmap;
-import io.wgfabric.core.netmap.SpokeNetmapFactory;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,7 +26,7 @@ public final class NetmapPublisher {
     private final Supplier<NetmapSigner> signers;
     private final NetmapCache shared = new NetmapCache(Netmap::of);
     private final Map<NodeId, NetmapCache> spokes = new ConcurrentHashMap<>();
-    private volatile @Nullable SpokeNetmapFactory spokeNetmaps;
+    private volatile @Nullable HubAndSpokeNetmapFactory spokeNetmaps;
 
     public NetmapPublisher(Supplier<NetmapSigner> signers) {
         this.signers = signers;
@@ -73,7 +73,7 @@ public final class NetmapPublisher {
     }
 
     private NetmapCache cacheFor(FabricView view, NodeId node) {
-        if (!SpokeNetmapFactory.isSpoke(view, node)) {
+        if (!HubAndSpokeNetmapFactory.isSpoke(view, node)) {
             return shared;
         }
         return spokes.computeIfAbsent(
@@ -83,13 +83,13 @@ public final class NetmapPublisher {
 
     /** Evicts the cached netmaps of nodes that are no longer spokes. */
     public void retain(FabricView view) {
-        spokes.keySet().removeIf(node -> !SpokeNetmapFactory.isSpoke(view, node));
+        spokes.keySet().removeIf(node -> !HubAndSpokeNetmapFactory.isSpoke(view, node));
     }
 
-    private SpokeNetmapFactory spokeNetmaps(FabricView view) {
-        SpokeNetmapFactory cached = spokeNetmaps;
+    private HubAndSpokeNetmapFactory spokeNetmaps(FabricView view) {
+        HubAndSpokeNetmapFactory cached = spokeNetmaps;
         if (cached == null || !cached.stateVersion().equals(view.stateVersion())) {
-            cached = SpokeNetmapFactory.of(view);
+            cached = HubAndSpokeNetmapFactory.of(view);
             spokeNetmaps = cached;
         }
         return cached;

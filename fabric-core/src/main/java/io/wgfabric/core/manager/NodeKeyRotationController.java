@@ -11,7 +11,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.core.netmap.SpokeNetmapFactory;
+import io.wgfabric.core.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
 import java.lang.System.Logger;
@@ -133,7 +133,7 @@ final class NodeKeyRotationController {
         StateVersion target = new StateVersion(view.stateVersion().epoch(), rotation.since());
         return view.nodes().stream()
                 .filter(Node::isActive)
-                .filter(node -> !node.isDevice() && SpokeNetmapFactory.affects(view, rotating, node))
+                .filter(node -> !node.isDevice() && HubAndSpokeNetmapFactory.affects(view, rotating, node))
                 .map(Node::id)
                 .filter(id -> !isConverged(id, target))
                 .toList();

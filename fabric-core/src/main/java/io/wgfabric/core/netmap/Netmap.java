@@ -21,12 +21,12 @@ import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.access.FilterRule;
-import io.wgfabric.core.access.FlowEndpoint;
 import io.wgfabric.core.access.PacketFilterCompiler;
+import io.wgfabric.core.access.TrafficEndpoint;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.state.SigningKeyHandler;
@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The network configuration that managers send to agents, listing all active nodes including the receiver. In a full
  * mesh all nodes share one netmap, so it is encoded and signed once and each node derives its own part. In a
- * hub-and-spoke topology each spoke gets its own ({@link SpokeNetmapFactory}), which omits the other spokes.
+ * hub-and-spoke topology each spoke gets its own ({@link HubAndSpokeNetmapFactory}), which omits the other spokes.
  *
  * <p>Fields added after the first version are null when they have their default value.
  *
@@ -179,8 +179,8 @@ public record Netmap(
 
     /** Returns whether the access policy allows one member to connect to any port of another. */
     public boolean allowsAnyPort(Member from, Member to) {
-        FlowEndpoint source = from.flowEndpoint();
-        FlowEndpoint target = to.flowEndpoint();
+        TrafficEndpoint source = from.flowEndpoint();
+        TrafficEndpoint target = to.flowEndpoint();
         return rules == null
                 || rules.stream().anyMatch(rule -> source.matches(rule.from()) && target.matches(rule.to()));
     }
@@ -315,8 +315,8 @@ public record Netmap(
             return routes == null ? List.of() : routes;
         }
 
-        private FlowEndpoint flowEndpoint() {
-            return FlowEndpoint.of(name, role, tags == null ? Set.of() : tags, addresses);
+        private TrafficEndpoint flowEndpoint() {
+            return TrafficEndpoint.of(name, role, tags == null ? Set.of() : tags, addresses);
         }
 
         /** Returns whether this member forwards traffic between other nodes. Mirrors {@link Node#isHub()}. */
@@ -352,8 +352,8 @@ public record Netmap(
         return cluster.accessPolicy().stream()
                 .flatMap(policy -> policy.expandedRules().stream())
                 .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))
-                .filter(selector -> selector.kind() == Selector.Kind.TAG)
-                .map(Selector::value)
+                .filter(selector -> selector.kind() == PolicySelector.Kind.TAG)
+                .map(PolicySelector::value)
                 .collect(Collectors.toUnmodifiableSet());
     }
 

@@ -71,8 +71,8 @@ public final class NodePresenceTracker {
     }
 
     /** A node's tunnel status reports, gossiped apart from heartbeats so that older managers can parse those. */
-    record PairGossip(NodeId node, long ageMillis, List<TunnelReport> pairs) {
-        PairGossip {
+    record TunnelReportGossip(NodeId node, long ageMillis, List<TunnelReport> pairs) {
+        TunnelReportGossip {
             Objects.requireNonNull(node);
             if (pairs.size() > Heartbeat.MAX_PAIRS) {
                 throw new IllegalArgumentException("gossip message from another manager has more tunnel status"
@@ -82,14 +82,14 @@ public final class NodePresenceTracker {
         }
     }
 
-    record PairsDatagram(List<PairGossip> nodes) {
-        PairsDatagram {
+    record TunnelReportsDatagram(List<TunnelReportGossip> nodes) {
+        TunnelReportsDatagram {
             nodes = List.copyOf(nodes);
         }
     }
 
     /** Tunnel status reports and their arrival time by this manager's clock. */
-    private record TimedPairReports(Instant at, List<TunnelReport> pairs) {}
+    private record TimedTunnelReports(Instant at, List<TunnelReport> pairs) {}
 
     /**
      * A node's latest heartbeat and its time by this manager's clock.
@@ -141,7 +141,7 @@ public final class NodePresenceTracker {
 
     private final Map<NodeId, LastHeartbeat> heartbeats = new ConcurrentHashMap<>();
     private final Map<NodeId, LastHeartbeat> pendingGossip = new ConcurrentHashMap<>();
-    private final Map<NodeId, TimedPairReports> pendingPairGossip = new ConcurrentHashMap<>();
+    private final Map<NodeId, TimedTunnelReports> pendingPairGossip = new ConcurrentHashMap<>();
     private final Map<NodeId, DeviceSession> deviceSessions = new ConcurrentHashMap<>();
     private final TunnelReportTable pairs;
 
@@ -176,7 +176,7 @@ public final class NodePresenceTracker {
         List<TunnelReport> reports = heartbeat.pairs();
         if (reports != null && !reports.isEmpty()) {
             pairs.record(node, now, reports, this::isKnown);
-            pendingPairGossip.put(node, new TimedPairReports(now, reports));
+            pendingPairGossip.put(node, new TimedTunnelReports(now, reports));
         }
     }
 
@@ -292,20 +292,20 @@ public final class NodePresenceTracker {
     }
 
     private void gossipPairs(ReplicatedLog log, Instant now) {
-        List<PairGossip> batch = new ArrayList<>();
+        List<TunnelReportGossip> batch = new ArrayList<>();
         for (NodeId node : List.copyOf(pendingPairGossip.keySet())) {
-            TimedPairReports reports = pendingPairGossip.remove(node);
+            TimedTunnelReports reports = pendingPairGossip.remove(node);
             if (reports != null) {
-                batch.add(
-                        new PairGossip(node, Duration.between(reports.at(), now).toMillis(), reports.pairs()));
+                batch.add(new TunnelReportGossip(
+                        node, Duration.between(reports.at(), now).toMillis(), reports.pairs()));
             }
             if (batch.size() == REPORTING_NODES_PER_DATAGRAM) {
-                log.broadcast(encode(new PairsDatagram(batch)));
+                log.broadcast(encode(new TunnelReportsDatagram(batch)));
                 batch.clear();
             }
         }
         if (!batch.isEmpty()) {
-            log.broadcast(encode(new PairsDatagram(batch)));
+            log.broadcast(encode(new TunnelReportsDatagram(batch)));
         }
     }
 
@@ -340,14 +340,14 @@ public final class NodePresenceTracker {
     }
 
     private void onPairGossip(byte[] datagram) {
-        PairsDatagram batch;
+        TunnelReportsDatagram batch;
         try {
-            batch = Json.mapper().readValue(datagram, PairsDatagram.class);
+            batch = Json.mapper().readValue(datagram, TunnelReportsDatagram.class);
         } catch (JacksonException | IllegalArgumentException e) {
             return;
         }
         Instant now = clock.instant();
-        for (PairGossip entry : batch.nodes()) {
+        for (TunnelReportGossip entry : batch.nodes()) {
             if (isKnown(entry.node())) {
                 pairs.record(
                         entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.pairs(), this::isKnown);

@@ -1,7 +1,7 @@
 package io.wgfabric.core.replica;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Cursor;
+import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.FabricView;
@@ -10,7 +10,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import io.wgfabric.core.state.model.FabricState;
 import java.util.List;
 import java.util.Optional;
@@ -23,13 +23,13 @@ final class ChangeFeed {
     private ChangeFeed() {}
 
     /** Returns the change events after a position in the audit log, or empty if there are none yet. */
-    static Optional<EventBatch> after(FabricState state, Cursor cursor) {
-        FabricView view = new StateView(state);
-        AuditChain chain = state.audit();
+    static Optional<EventBatch> after(FabricState state, AuditLogCursor cursor) {
+        FabricView view = new ReplicatedStateView(state);
+        AuditLogHashChain chain = state.audit();
         long epoch = view.stateVersion().epoch();
         long dropped = chain.count() - chain.entries().size();
         if (cursor.epoch() < epoch || (cursor.epoch() == epoch && cursor.entry() < dropped)) {
-            return Optional.of(new EventBatch(List.of(), new Cursor(epoch, chain.count()), true));
+            return Optional.of(new EventBatch(List.of(), new AuditLogCursor(epoch, chain.count()), true));
         }
         if (cursor.epoch() > epoch || cursor.entry() >= chain.count()) {
             return Optional.empty();
@@ -39,7 +39,7 @@ final class ChangeFeed {
                 .filter(entry -> entry.outcome().equals("accepted"))
                 .flatMap(entry -> events(entry, view))
                 .toList();
-        return Optional.of(new EventBatch(events, new Cursor(epoch, last), false));
+        return Optional.of(new EventBatch(events, new AuditLogCursor(epoch, last), false));
     }
 
     private static Stream<Event> events(AuditEntry entry, FabricView view) {

@@ -1,8 +1,8 @@
 package io.wgfabric.core.replica;
 
+import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Cursor;
 import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
@@ -15,9 +15,9 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.presence.MonotonicClock;
 import io.wgfabric.core.state.CommandRegistry;
@@ -223,7 +223,7 @@ public final class ReplicatedFabric implements Fabric {
         try {
             bytes = encode(actor, request, command);
             // Dry-run the command: one that throws would halt every replica once committed.
-            var unused = OfflineReplica.applyCommand(state, bytes);
+            var unused = OfflineStateLoader.applyCommand(state, bytes);
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(notApplied("cannot evaluate the command: " + e.getMessage(), e));
         }
@@ -256,7 +256,7 @@ public final class ReplicatedFabric implements Fabric {
                 + current.tokens().size()
                 + current.requests().outcomes().size();
         return Optional.ofNullable(size < LARGE_STATE_THRESHOLD ? current : checkpoint)
-                .map(StateView::new);
+                .map(ReplicatedStateView::new);
     }
 
     private boolean hasFeatureLevel(int level) {
@@ -267,7 +267,7 @@ public final class ReplicatedFabric implements Fabric {
     /** Evaluates a command against the up-to-date state without appending it to the log. */
     public CompletionStage<Outcome> dryRun(Actor actor, RequestId request, Command command) {
         return log.barrier(TIMEOUT)
-                .thenApply(ignored -> OfflineReplica.applyCommand(state, encode(actor, request, command))
+                .thenApply(ignored -> OfflineStateLoader.applyCommand(state, encode(actor, request, command))
                         .outcome());
     }
 
@@ -308,7 +308,7 @@ public final class ReplicatedFabric implements Fabric {
 
     @Override
     public FabricView view() {
-        return new StateView(state);
+        return new ReplicatedStateView(state);
     }
 
     @Override
@@ -322,7 +322,7 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     @Override
-    public CompletableFuture<EventBatch> changesAfter(Cursor cursor) {
+    public CompletableFuture<EventBatch> changesAfter(AuditLogCursor cursor) {
         CompletableFuture<EventBatch> changes = new CompletableFuture<>();
         Runnable poll = () -> {
             ChangeFeed.after(state, cursor).ifPresent(changes::complete);
@@ -374,10 +374,10 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /** Applies committed log entries to the fabric's state. Called by one thread at a time. */
-    private final class StateApplier implements Replica {
+    private final class StateApplier implements ReplicatedStateMachine {
         @Override
         public byte[] apply(long index, byte[] command) {
-            FabricStateMachine.ApplyResult result = OfflineReplica.applyCommand(state, command);
+            FabricStateMachine.ApplyResult result = OfflineStateLoader.applyCommand(state, command);
             install(result.state());
             return StateCodec.encode(result.outcome());
         }

@@ -8,7 +8,7 @@ import io.wgfabric.api.Command.SetPolicy;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicyVersion;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ final class AccessPolicyHandler {
     static CommandHandlerResult set(StateTransaction tx, SetPolicy command) {
         Cluster cluster = tx.requireCluster();
         AccessPolicy policy = command.policy();
-        Optional<Message> error = policy == null ? Optional.empty() : policy.validationError();
+        Optional<TemplatedMessage> error = policy == null ? Optional.empty() : policy.validationError();
         if (error.isPresent()) {
             return rejected(SUBJECT, Reason.INVALID, error.get());
         }
@@ -37,7 +37,7 @@ final class AccessPolicyHandler {
         tx.cluster = cluster.withPolicies(List.copyOf(versions));
         tx.events.add(new Event.PolicySet(number));
         Object summary = policy == null
-                ? Message.of("no policy: all traffic is allowed")
+                ? TemplatedMessage.of("no policy: all traffic is allowed")
                 : policy.rules().size() + " rules";
         return accepted(SUBJECT, "version %s, %s", number, summary);
     }

@@ -7,7 +7,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
@@ -28,7 +28,7 @@ final class ClusterLifecycleHandler {
             String template = "cluster %s is already initialized; start it with 'fabric server run'";
             return rejected(command.cluster(), Reason.ALREADY_BOOTSTRAPPED, template, tx.cluster.id());
         }
-        Message error = AddressHandler.validatePools(command.pools());
+        TemplatedMessage error = AddressAllocationHandler.validatePools(command.pools());
         if (error != null) {
             return rejected(command.cluster(), Reason.INVALID, error);
         }
@@ -60,7 +60,8 @@ final class ClusterLifecycleHandler {
         List<String> removedManagers = new ArrayList<>();
         for (Node node : tx.nodes().values()) {
             if (node.isManager() && !node.id().equals(command.survivor())) {
-                tx.removeNode(node, tx.render(Message.of("removed by cluster recovery: %s", command.reason())));
+                tx.removeNode(
+                        node, tx.render(TemplatedMessage.of("removed by cluster recovery: %s", command.reason())));
                 removedManagers.add(node.name() + " (" + node.id() + ")");
             }
         }

@@ -7,8 +7,8 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
@@ -49,7 +49,7 @@ final class ClusterTimeHandler {
         tx.events.add(new Event.TimeSet(before, now, List.copyOf(releasedEarly)));
         Object note = releasedEarly.isEmpty()
                 ? ""
-                : Message.of("; nodes released from quarantine too early: %s", releasedEarly);
+                : TemplatedMessage.of("; nodes released from quarantine too early: %s", releasedEarly);
         return accepted(SUBJECT, "from %s to %s%s", before, now, note);
     }
 

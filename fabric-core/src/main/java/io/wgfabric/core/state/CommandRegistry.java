@@ -129,9 +129,19 @@ public final class CommandRegistry {
                     RotateSealingKey.class,
                     c -> admins("generation " + c.generation()),
                     SealingKeyHandler::rotate),
-            define("add-pool/1", 2, AddPool.class, c -> admins(c.pool()), AddressHandler::addPool),
-            define("reserve-address/1", 2, ReserveAddress.class, c -> operators(c.address()), AddressHandler::reserve),
-            define("release-address/1", 2, ReleaseAddress.class, c -> operators(c.address()), AddressHandler::release),
+            define("add-pool/1", 2, AddPool.class, c -> admins(c.pool()), AddressAllocationHandler::addPool),
+            define(
+                    "reserve-address/1",
+                    2,
+                    ReserveAddress.class,
+                    c -> operators(c.address()),
+                    AddressAllocationHandler::reserve),
+            define(
+                    "release-address/1",
+                    2,
+                    ReleaseAddress.class,
+                    c -> operators(c.address()),
+                    AddressAllocationHandler::release),
             define(
                     "create-operator/1",
                     2,

@@ -7,9 +7,9 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -46,12 +46,12 @@ public final class DeviceHandler {
     }
 
     static CommandHandlerResult setGateways(StateTransaction tx, InternalCommand.SetGateways command) {
-        Message error = validate(tx, command);
+        TemplatedMessage error = validate(tx, command);
         if (error != null) {
             return rejected(SUBJECT, Reason.INVALID, error);
         }
         for (Prefix pool : command.pools()) {
-            CommandHandlerResult result = AddressHandler.addPool(tx, new Command.AddPool(pool));
+            CommandHandlerResult result = AddressAllocationHandler.addPool(tx, new Command.AddPool(pool));
             if (result.isRejected()) {
                 return result;
             }
@@ -83,19 +83,19 @@ public final class DeviceHandler {
         return tx.cluster == null ? null : tx.cluster.gateways();
     }
 
-    private static @Nullable Message validate(StateTransaction tx, InternalCommand.SetGateways command) {
+    private static @Nullable TemplatedMessage validate(StateTransaction tx, InternalCommand.SetGateways command) {
         if (command.nodes().size() > Limits.MAX_GATEWAYS) {
-            return Message.of("a cluster can have at most %s gateways", Limits.MAX_GATEWAYS);
+            return TemplatedMessage.of("a cluster can have at most %s gateways", Limits.MAX_GATEWAYS);
         }
         GatewaySettings current = gatewaySettings(tx);
         if (current == null || !current.key().equals(command.shared().key())) {
             // The system actor may only create the first key, so that two racing managers cannot replace each other's
             // key.
             if (command.secret() == null || (current != null && tx.actor.kind() == Actor.Kind.SYSTEM)) {
-                return Message.of("the gateway key was changed concurrently; retry the request");
+                return TemplatedMessage.of("the gateway key was changed concurrently; retry the request");
             }
             if (!command.devices().isEmpty() && countDevices(tx) > 0) {
-                return Message.of("the existing devices use a different gateway key than the imported ones;"
+                return TemplatedMessage.of("the existing devices use a different gateway key than the imported ones;"
                         + " remove them first, or add the new devices with 'fabric device add'");
             }
         }
@@ -103,10 +103,11 @@ public final class DeviceHandler {
         for (NodeId id : command.nodes()) {
             Node node = tx.nodes().get(id);
             if (node == null || !node.isHub()) {
-                return Message.of("a gateway must be a hub; run 'fabric node hub %s'", node == null ? id : node.name());
+                return TemplatedMessage.of(
+                        "a gateway must be a hub; run 'fabric node hub %s'", node == null ? id : node.name());
             }
             if (node.endpoints().mainPort() == port || node.endpoints().sparePort() == port) {
-                return Message.of(
+                return TemplatedMessage.of(
                         "node %s already uses port %s for the mesh;"
                                 + " choose a gateway with a different --wireguard-port, or a different port for"
                                 + " devices",
@@ -152,8 +153,8 @@ public final class DeviceHandler {
         }
         currentAddresses.forEach(address -> tx.addresses = tx.addresses.unreserve(address));
         for (Address address : addresses) {
-            CommandHandlerResult result =
-                    AddressHandler.reserve(tx, new Command.ReserveAddress(address, GatewaySettings.RESERVED_NAME));
+            CommandHandlerResult result = AddressAllocationHandler.reserve(
+                    tx, new Command.ReserveAddress(address, GatewaySettings.RESERVED_NAME));
             if (result.isRejected()) {
                 return result;
             }
@@ -194,7 +195,7 @@ public final class DeviceHandler {
                 JoinHandler.initialStatus(tx, token),
                 new Node.KeyState(keys, null, null),
                 new Node.Connectivity(NodeEndpoints.NONE, null, NodeRouting.NONE.withGateway(initialGateway(tx)))));
-        Message detail = Message.of(
+        TemplatedMessage detail = TemplatedMessage.of(
                 "name %s, addresses %s%s", device.name(), addresses, token == null ? "" : ", token " + token.id());
         if (device.routes().isEmpty()) {
             return accepted(id, detail);
@@ -233,8 +234,9 @@ public final class DeviceHandler {
             return rejected(device.id(), Reason.LIMIT_REACHED, template, Limits.MAX_DEVICES);
         }
         Duration ttl = device.ttl();
-        Message error = ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(Limits.MAX_DEVICE_TTL) > 0)
-                ? Message.of("a device's lifetime must be between 1 second and %s days", Limits.MAX_DEVICE_TTL.toDays())
+        TemplatedMessage error = ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(Limits.MAX_DEVICE_TTL) > 0)
+                ? TemplatedMessage.of(
+                        "a device's lifetime must be between 1 second and %s days", Limits.MAX_DEVICE_TTL.toDays())
                 : TokenHandler.validate(device.tags());
         return error == null ? null : rejected(device.id(), Reason.INVALID, error);
     }
@@ -242,7 +244,7 @@ public final class DeviceHandler {
     /** Leases the addresses that a device already has. Returns a rejection if one is unavailable, otherwise null. */
     private static @Nullable CommandHandlerResult lease(StateTransaction tx, DeviceSpec device) {
         for (Address address : device.addresses()) {
-            Message error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
+            TemplatedMessage error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
             if (error != null) {
                 return rejected(device.id(), Reason.ADDRESS_TAKEN, "%s: %s", device.name(), error);
             }

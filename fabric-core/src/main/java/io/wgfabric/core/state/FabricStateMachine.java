@@ -7,9 +7,9 @@ import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.core.state.model.IdempotencyTable;
@@ -23,14 +23,14 @@ import java.time.Instant;
  * whose request ID is already stored and commands that find the idempotency table full.
  *
  * <p>Rejection messages, audit details and status causes are hashed into the state, so changing their text requires a
- * new feature level; see {@link LegacyMessages}.
+ * new feature level; see {@link LegacyMessageTemplates}.
  */
 public final class FabricStateMachine {
 
-    private static final Message TOO_MANY_REQUESTS =
-            Message.of("the cluster is handling too many requests; retry in a minute");
-    private static final Message REQUEST_ID_REUSED =
-            Message.of("this request ID was already used for a different request; use a new ID");
+    private static final TemplatedMessage TOO_MANY_REQUESTS =
+            TemplatedMessage.of("the cluster is handling too many requests; retry in a minute");
+    private static final TemplatedMessage REQUEST_ID_REUSED =
+            TemplatedMessage.of("this request ID was already used for a different request; use a new ID");
 
     /** The new state and the outcome after applying one command. */
     public record ApplyResult(FabricState state, Outcome outcome) {}
@@ -75,7 +75,7 @@ public final class FabricStateMachine {
                 : new Outcome.Rejected(tx.revision, rejection);
         boolean separatesRoutineAudit = FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION);
         boolean routine = separatesRoutineAudit && isRoutine(envelope.actor(), envelope.command(), rejection != null);
-        AuditChain updatedChain = (routine ? state.routineAudit() : state.audit())
+        AuditLogHashChain updatedChain = (routine ? state.routineAudit() : state.audit())
                 .append(
                         routine ? Limits.MAX_ROUTINE_AUDIT_ENTRIES : Limits.MAX_AUDIT_ENTRIES,
                         new AuditEntry(
@@ -91,7 +91,7 @@ public final class FabricStateMachine {
                                         : rejection.reason().slug(),
                                 message,
                                 separatesRoutineAudit ? envelope.manager() : null,
-                                AuditChain.INITIAL_HASH));
+                                AuditLogHashChain.INITIAL_HASH));
         IdempotencyTable requests =
                 state.requests().plus(IdempotencyTable.RequestKey.of(envelope), fingerprint, outcome, uptime);
         return new ApplyResult(
@@ -123,7 +123,7 @@ public final class FabricStateMachine {
         return a.isAfter(b) ? a : b;
     }
 
-    private static ApplyResult rejectWithoutRecording(FabricState state, Reason reason, Message message) {
+    private static ApplyResult rejectWithoutRecording(FabricState state, Reason reason, TemplatedMessage message) {
         Rejection rejection = new Rejection(reason, render(state, message));
         return new ApplyResult(state, new Outcome.Rejected(state.revision(), rejection));
     }
@@ -132,9 +132,9 @@ public final class FabricStateMachine {
      * Renders a message in the wording of the state to which the command is applied. A state without a cluster uses the
      * legacy wording, because every version must be able to replay the start of a log.
      */
-    static String render(FabricState state, Message message) {
+    static String render(FabricState state, TemplatedMessage message) {
         return state.cluster() != null && state.cluster().level() >= FeatureLevels.REVISED_MESSAGES
                 ? message.toString()
-                : LegacyMessages.render(message);
+                : LegacyMessageTemplates.render(message);
     }
 }

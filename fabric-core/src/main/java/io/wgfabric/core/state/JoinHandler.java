@@ -5,10 +5,10 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.Node;
@@ -65,7 +65,7 @@ final class JoinHandler {
                 command.role().text(),
                 addresses,
                 token == null ? "" : ", token " + token.id(),
-                pending ? Message.of(", pending approval") : "");
+                pending ? TemplatedMessage.of(", pending approval") : "");
     }
 
     static void consumeToken(StateTransaction tx, @Nullable Token token, NodeId node) {
@@ -79,7 +79,7 @@ final class JoinHandler {
     static Node.Status initialStatus(StateTransaction tx, @Nullable Token token) {
         return token != null && token.needsApproval()
                 ? new Node.Status(
-                        Node.State.PENDING, tx.time, tx.render(Message.of("pending approval")), null, tx.actor)
+                        Node.State.PENDING, tx.time, tx.render(TemplatedMessage.of("pending approval")), null, tx.actor)
                 : new Node.Status(Node.State.ACTIVE, tx.time, "joined", null, tx.actor);
     }
 
@@ -165,7 +165,7 @@ final class JoinHandler {
                 continue;
             }
             if (token != null && fixed != null && fixed.isV4() == v4) {
-                Message error = tx.addresses.checkAvailable(fixed, name, token.id(), tx.time);
+                TemplatedMessage error = tx.addresses.checkAvailable(fixed, name, token.id(), tx.time);
                 if (error != null) {
                     return rejected(node, Reason.ADDRESS_TAKEN, error);
                 }

@@ -5,7 +5,7 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.Command.RotateNodeKey;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.KeyRotation.Phase;
@@ -95,7 +95,8 @@ final class KeyRotationHandler {
         setPhase(tx, node, next);
         resumeWaiting(tx);
         String template = command.abort() ? "aborted in phase %s%s" : "ended phase %s%s";
-        return accepted(node.id(), template, command.from(), next == null ? Message.of(", rotation finished") : "");
+        return accepted(
+                node.id(), template, command.from(), next == null ? TemplatedMessage.of(", rotation finished") : "");
     }
 
     /** Returns the next key rotation phase: null at the end, or the same one if only the rotating node can end it. */
@@ -148,9 +149,9 @@ final class KeyRotationHandler {
 
     private static CommandHandlerResult wrongPhase(Node node, Phase expectedPhase) {
         KeyRotation rotation = node.rotation();
-        Message message = rotation == null
-                ? Message.of("node %s is not rotating its keys; expected phase %s", node.name(), expectedPhase)
-                : Message.of(
+        TemplatedMessage message = rotation == null
+                ? TemplatedMessage.of("node %s is not rotating its keys; expected phase %s", node.name(), expectedPhase)
+                : TemplatedMessage.of(
                         "node %s is in rotation phase %s; cannot end phase %s",
                         node.name(), rotation.phase(), expectedPhase);
         return rejected(node.id(), Reason.ROTATION_WRONG_PHASE, message);

@@ -9,9 +9,9 @@ import io.wgfabric.api.Command.RenewNode;
 import io.wgfabric.api.Command.TagNode;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.Node;
@@ -82,7 +82,8 @@ final class NodeHandler {
                     : "node %s is quarantined; release it with 'fabric node release'";
             return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
         }
-        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, tx.render(Message.of("renewed")), null, tx.actor));
+        tx.updateNode(
+                node.withState(Node.State.ACTIVE, tx.time, tx.render(TemplatedMessage.of("renewed")), null, tx.actor));
         return accepted(node.id(), "name %s", node.name());
     }
 
@@ -142,7 +143,7 @@ final class NodeHandler {
         if (node == null) {
             return nodeNotFound(command.node());
         }
-        Message error = TokenHandler.validate(command.tags());
+        TemplatedMessage error = TokenHandler.validate(command.tags());
         if (error != null) {
             return rejected(node.id(), Reason.INVALID, error);
         }

@@ -7,8 +7,8 @@ import io.wgfabric.api.Command.QuarantineNode;
 import io.wgfabric.api.Command.ReleaseNode;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.InternalCommand.EndQuarantine;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that quarantine and release nodes. */
 final class QuarantineHandler {
-    private static final Message EXPIRED_CAUSE = Message.of("quarantine expired");
+    private static final TemplatedMessage EXPIRED_CAUSE = TemplatedMessage.of("quarantine expired");
 
     private static final Duration MIN_DURATION = Duration.ofSeconds(1);
 
@@ -69,7 +69,7 @@ final class QuarantineHandler {
      * Indefinitely quarantines all nodes that joined with a token, and returns the text for the audit log. Scans all
      * nodes only if this aborts a key rotation.
      */
-    static Message quarantineJoinedNodes(StateTransaction tx, Token token) {
+    static TemplatedMessage quarantineJoinedNodes(StateTransaction tx, Token token) {
         String reason = "its token " + token.id() + " was revoked";
         int count = 0;
         boolean skippedLastManager = false;
@@ -90,7 +90,8 @@ final class QuarantineHandler {
         if (abortedRotation) {
             KeyRotationHandler.resumeWaiting(tx);
         }
-        return Message.of("quarantined %s nodes%s", count, skippedLastManager ? ", but not the last manager" : "");
+        return TemplatedMessage.of(
+                "quarantined %s nodes%s", count, skippedLastManager ? ", but not the last manager" : "");
     }
 
     private static void applyQuarantine(StateTransaction tx, Node node, String reason, @Nullable Instant until) {
@@ -131,7 +132,7 @@ final class QuarantineHandler {
     /** Returns whether the node's status records an expired quarantine, in the wording of any feature level. */
     static boolean hasExpiredCause(Node node) {
         String cause = node.status().cause();
-        return cause.equals(EXPIRED_CAUSE.toString()) || cause.equals(LegacyMessages.render(EXPIRED_CAUSE));
+        return cause.equals(EXPIRED_CAUSE.toString()) || cause.equals(LegacyMessageTemplates.render(EXPIRED_CAUSE));
     }
 
     private static void activate(StateTransaction tx, Node node, String cause) {

@@ -10,7 +10,7 @@ import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
@@ -57,7 +57,7 @@ final class RoutingHandler {
         tx.cluster = cluster.withMeshSettings(command.policy());
         tx.events.add(new Event.MeshPolicySet(command.policy()));
         Duration every = command.policy().rotateEvery();
-        Object schedule = every == null ? Message.of("on demand") : "every " + every.toSeconds() + " s";
+        Object schedule = every == null ? TemplatedMessage.of("on demand") : "every " + every.toSeconds() + " s";
         return accepted(
                 "mesh",
                 "topology %s, keys rotated %s",
@@ -132,7 +132,7 @@ final class RoutingHandler {
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
         }
-        Message error = validateRoutes(tx, command.networks());
+        TemplatedMessage error = validateRoutes(tx, command.networks());
         if (error != null) {
             return rejected(node.id(), Reason.INVALID, error);
         }
@@ -145,12 +145,12 @@ final class RoutingHandler {
         return accepted(node.id(), "advertises %s", command.networks());
     }
 
-    private static @Nullable Message validateRoutes(StateTransaction tx, List<Prefix> networks) {
+    private static @Nullable TemplatedMessage validateRoutes(StateTransaction tx, List<Prefix> networks) {
         if (networks.size() > Limits.MAX_ROUTES) {
-            return Message.of("a node can advertise at most %s routes", Limits.MAX_ROUTES);
+            return TemplatedMessage.of("a node can advertise at most %s routes", Limits.MAX_ROUTES);
         }
         if (new TreeSet<>(networks).size() < networks.size()) {
-            return Message.of("the list of routes contains a duplicate");
+            return TemplatedMessage.of("the list of routes contains a duplicate");
         }
         List<Prefix> pools = pools(tx);
         boolean poolAdvertisementAllowed = FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION);
@@ -162,13 +162,13 @@ final class RoutingHandler {
             }
             for (Prefix pool : pools) {
                 if (pool.overlaps(network)) {
-                    return Message.of("%s overlaps with the cluster's pool %s", network, pool);
+                    return TemplatedMessage.of("%s overlaps with the cluster's pool %s", network, pool);
                 }
             }
             Address address = network.address();
             if (NON_ROUTABLE_PREFIXES.stream()
                     .anyMatch(nonRoutable -> nonRoutable.isV4() == network.isV4() && nonRoutable.contains(address))) {
-                return Message.of("%s is not a routable subnet", network);
+                return TemplatedMessage.of("%s is not a routable subnet", network);
             }
         }
         return null;
@@ -184,8 +184,8 @@ final class RoutingHandler {
         }
         if (node.isDevice()) {
             // A device cannot advertise routes, so the operator's approval also advertises them.
-            Message error = command.networks().stream().anyMatch(network -> network.length() == 0)
-                    ? Message.of("a device cannot be an exit node, because it runs no agent")
+            TemplatedMessage error = command.networks().stream().anyMatch(network -> network.length() == 0)
+                    ? TemplatedMessage.of("a device cannot be an exit node, because it runs no agent")
                     : validateRoutes(tx, command.networks());
             if (error != null) {
                 return rejected(node.id(), Reason.INVALID, error);
@@ -215,9 +215,10 @@ final class RoutingHandler {
                 continue;
             }
             for (Node other : tx.nodes().values()) {
-                Message overlap = command.sameSite() != null || other.id().equals(node.id())
-                        ? null
-                        : checkOverlap(tx, network, other);
+                TemplatedMessage overlap =
+                        command.sameSite() != null || other.id().equals(node.id())
+                                ? null
+                                : checkOverlap(tx, network, other);
                 if (overlap != null) {
                     return rejected(node.id(), Reason.ADDRESS_TAKEN, overlap);
                 }
@@ -234,17 +235,17 @@ final class RoutingHandler {
         return accepted(node.id(), "routes %s", command.networks());
     }
 
-    private static @Nullable Message checkOverlap(StateTransaction tx, Prefix network, Node other) {
+    private static @Nullable TemplatedMessage checkOverlap(StateTransaction tx, Prefix network, Node other) {
         List<Prefix> approved = other.routing().approved();
         if (!FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
             return approved.contains(network)
-                    ? Message.of("%s is already routed through node %s", network, other.id())
+                    ? TemplatedMessage.of("%s is already routed through node %s", network, other.id())
                     : null;
         }
         return approved.stream()
                 .filter(route -> route.length() > 0 && route.overlaps(network))
                 .findFirst()
-                .map(route -> Message.of(
+                .map(route -> TemplatedMessage.of(
                         "%s overlaps with %s behind %s;"
                                 + " approve it with --standby if both lead to the same hosts, otherwise renumber"
                                 + " one site",

@@ -7,7 +7,7 @@ import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
@@ -96,7 +96,7 @@ public final class SigningKeyHandler {
         tx.secrets = tx.secrets.plus(name, command.secret());
         tx.publicKeys = tx.publicKeys.plus(name, command.publicKey());
         return updateGenerations(
-                tx, command.key(), generations.withNextPublished(tx.time), subject, Message.of("published"));
+                tx, command.key(), generations.withNextPublished(tx.time), subject, TemplatedMessage.of("published"));
     }
 
     static CommandHandlerResult activate(StateTransaction tx, UseSigningKey command) {
@@ -114,7 +114,7 @@ public final class SigningKeyHandler {
                     .minus(signerCertificateName(generations.newest()));
         }
         return updateGenerations(
-                tx, command.key(), generations.withNextActive(tx.time), subject, Message.of("activated"));
+                tx, command.key(), generations.withNextActive(tx.time), subject, TemplatedMessage.of("activated"));
     }
 
     static CommandHandlerResult retire(StateTransaction tx, RetireSigningKey command) {
@@ -131,7 +131,7 @@ public final class SigningKeyHandler {
         // Tokens also pin the CA, so those created before the new CA was activated refer to the one being retired.
         int revokedCount =
                 command.key() == SigningKeyType.CONFIG ? 0 : TokenHandler.revokeCreatedUpTo(tx, generations.since());
-        Message detail = Message.of(
+        TemplatedMessage detail = TemplatedMessage.of(
                 revokedCount == 0 ? "retired" : "retired, and revoked %s tokens that depend on it", revokedCount);
         return updateGenerations(tx, command.key(), generations.withOldRetired(tx.time), subject, detail);
     }
@@ -156,7 +156,11 @@ public final class SigningKeyHandler {
     }
 
     private static CommandHandlerResult updateGenerations(
-            StateTransaction tx, SigningKeyType key, SigningKeyGenerations updated, String subject, Message detail) {
+            StateTransaction tx,
+            SigningKeyType key,
+            SigningKeyGenerations updated,
+            String subject,
+            TemplatedMessage detail) {
         tx.signing = tx.signing.plus(key, updated);
         tx.events.add(new Event.SigningKeyChanged(key, updated));
         return accepted(subject, detail);

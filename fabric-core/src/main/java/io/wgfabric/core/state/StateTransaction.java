@@ -4,11 +4,11 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
@@ -21,7 +21,7 @@ import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.model.AddressAllocator;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.core.state.model.IdempotencyTable;
 import io.wgfabric.core.state.model.NodeTable;
@@ -79,7 +79,7 @@ final class StateTransaction {
         removedNodes = state.removed().nodes();
     }
 
-    FabricState toState(IdempotencyTable requests, AuditChain audit, AuditChain routineAudit) {
+    FabricState toState(IdempotencyTable requests, AuditLogHashChain audit, AuditLogHashChain routineAudit) {
         return new FabricState(
                 revision,
                 time,
@@ -101,7 +101,7 @@ final class StateTransaction {
     }
 
     /** Formats the reason for a node's status or removal, in the wording that applied before this command. */
-    String render(Message cause) {
+    String render(TemplatedMessage cause) {
         return FabricStateMachine.render(initialState, cause);
     }
 

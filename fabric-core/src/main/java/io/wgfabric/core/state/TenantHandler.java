@@ -7,12 +7,12 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.policy.PolicySelector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -32,14 +32,14 @@ public final class TenantHandler {
     static boolean hasAnyTenant(Cluster cluster) {
         return rules(cluster).stream()
                 .flatMap(rule -> rule.from().stream())
-                .anyMatch(
-                        from -> from.kind() == Selector.Kind.TAG && from.value().startsWith(TAG_PREFIX));
+                .anyMatch(from ->
+                        from.kind() == PolicySelector.Kind.TAG && from.value().startsWith(TAG_PREFIX));
     }
 
     /** Adds a tenant. A hub is not required yet, but the tenant's nodes cannot reach each other until there is one. */
     static CommandHandlerResult add(StateTransaction tx, InternalCommand.AddTenant command) {
         String tag = command.tag();
-        Message error = TokenHandler.validate(Set.of(tag));
+        TemplatedMessage error = TokenHandler.validate(Set.of(tag));
         if (error != null) {
             return rejected("tenant", Reason.INVALID, error);
         }
@@ -66,7 +66,7 @@ public final class TenantHandler {
     }
 
     private static AccessRule tenantRule(String tag) {
-        List<Selector> tenant = List.of(new Selector(Selector.Kind.TAG, tag));
+        List<PolicySelector> tenant = List.of(new PolicySelector(PolicySelector.Kind.TAG, tag));
         return new AccessRule(tenant, tenant, null);
     }
 }

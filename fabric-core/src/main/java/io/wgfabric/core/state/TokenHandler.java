@@ -7,8 +7,8 @@ import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.InternalCommand.CreateToken;
@@ -31,7 +31,7 @@ final class TokenHandler {
     private TokenHandler() {}
 
     static CommandHandlerResult create(StateTransaction tx, CreateToken command) {
-        Message error = validate(command);
+        TemplatedMessage error = validate(command);
         if (error != null) {
             return rejected(command.token(), Reason.INVALID, error);
         }
@@ -45,7 +45,8 @@ final class TokenHandler {
             return rejected(command.token(), Reason.TOKEN_EXISTS, "this token ID already exists; create a new token");
         }
         if (command.address() != null) {
-            Message addressError = tx.addresses.checkAvailable(command.address(), null, command.token(), tx.time);
+            TemplatedMessage addressError =
+                    tx.addresses.checkAvailable(command.address(), null, command.token(), tx.time);
             if (addressError != null) {
                 return rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
             }
@@ -81,58 +82,60 @@ final class TokenHandler {
                 command.role().text(),
                 command.uses() == 0 ? "unlimited" : command.uses(),
                 expires,
-                command.approval() == null ? "" : Message.of(", approval required"));
+                command.approval() == null ? "" : TemplatedMessage.of(", approval required"));
     }
 
-    static @Nullable Message validate(Set<String> tags) {
+    static @Nullable TemplatedMessage validate(Set<String> tags) {
         if (tags.size() > Limits.MAX_TAGS) {
-            return Message.of("a token or node can have at most %s tags", Limits.MAX_TAGS);
+            return TemplatedMessage.of("a token or node can have at most %s tags", Limits.MAX_TAGS);
         }
         for (String tag : tags) {
             if (tag.isEmpty()
                     || tag.length() > Limits.MAX_TAG_LENGTH
                     || !tag.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
-                return Message.of("a tag must be 1 to %s printable characters without spaces", Limits.MAX_TAG_LENGTH);
+                return TemplatedMessage.of(
+                        "a tag must be 1 to %s printable characters without spaces", Limits.MAX_TAG_LENGTH);
             }
         }
         return null;
     }
 
-    private static @Nullable Message validate(CreateToken command) {
+    private static @Nullable TemplatedMessage validate(CreateToken command) {
         Duration ttl = command.ttl();
         Instant notBefore = command.notBefore();
         if (notBefore != null && (notBefore.isBefore(Instant.EPOCH) || notBefore.isAfter(CommandEnvelope.MAX_TIME))) {
-            return Message.of("a token's start time must be between 1970 and 2200");
+            return TemplatedMessage.of("a token's start time must be between 1970 and 2200");
         }
         if (ttl.compareTo(Limits.MIN_TOKEN_TTL) < 0 || ttl.compareTo(Limits.MAX_TOKEN_TTL) > 0) {
-            return Message.of("a token's TTL must be between 1 second and %s days", Limits.MAX_TOKEN_TTL.toDays());
+            return TemplatedMessage.of(
+                    "a token's TTL must be between 1 second and %s days", Limits.MAX_TOKEN_TTL.toDays());
         }
         if (command.uses() < 0 || command.uses() > Limits.MAX_TOKEN_USES) {
-            return Message.of("a token must allow 1 to %s uses, or unlimited uses", Limits.MAX_TOKEN_USES);
+            return TemplatedMessage.of("a token must allow 1 to %s uses, or unlimited uses", Limits.MAX_TOKEN_USES);
         }
-        Message tagError = validate(command.tags());
+        TemplatedMessage tagError = validate(command.tags());
         if (tagError != null) {
             return tagError;
         }
         if (command.approval() != null && command.role() == Role.MGMT) {
-            return Message.of(
+            return TemplatedMessage.of(
                     "a manager token cannot require approval, because a manager receives the cluster's secrets when"
                             + " it joins; use a single-use token with a short TTL instead");
         }
         if (command.ephemeral() && command.role() == Role.DEVICE) {
-            return Message.of("a device sends no heartbeats, so it cannot be ephemeral");
+            return TemplatedMessage.of("a device sends no heartbeats, so it cannot be ephemeral");
         }
         Duration grace = command.grace();
         if (grace != null
                 && (!command.ephemeral()
                         || grace.compareTo(Limits.MIN_EPHEMERAL_GRACE) < 0
                         || grace.compareTo(Limits.MAX_EPHEMERAL_GRACE) > 0)) {
-            return Message.of(
+            return TemplatedMessage.of(
                     "a grace period applies only to ephemeral nodes and must be between %s seconds and %s days",
                     Limits.MIN_EPHEMERAL_GRACE.toSeconds(), Limits.MAX_EPHEMERAL_GRACE.toDays());
         }
         if (command.address() != null && command.uses() != 1) {
-            return Message.of("a token with a fixed address must be single-use; use --uses 1");
+            return TemplatedMessage.of("a token with a fixed address must be single-use; use --uses 1");
         }
         return null;
     }
@@ -158,7 +161,8 @@ final class TokenHandler {
             return rejected(command.token(), Reason.TOKEN_UNKNOWN, template, command.token());
         }
         token = markRevoked(tx, token);
-        Message cascadeDetail = command.cascade() ? QuarantineHandler.quarantineJoinedNodes(tx, token) : Message.of("");
+        TemplatedMessage cascadeDetail =
+                command.cascade() ? QuarantineHandler.quarantineJoinedNodes(tx, token) : TemplatedMessage.of("");
         tx.events.add(new Event.TokenRevoked(token.id()));
         return accepted(token.id(), cascadeDetail);
     }

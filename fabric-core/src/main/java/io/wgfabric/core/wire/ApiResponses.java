@@ -59,7 +59,7 @@ public final class ApiResponses {
             @Nullable Long handshakeSeconds) {}
 
     /** All tunnel reports of one node, in compact form. */
-    public record NodePairReports(NodeId node, List<TunnelReport> pairs) {}
+    public record NodeTunnelReports(NodeId node, List<TunnelReport> pairs) {}
 
     /**
      * The response to {@code GET /v1/policy}.

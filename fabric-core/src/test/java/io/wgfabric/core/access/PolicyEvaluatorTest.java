@@ -13,7 +13,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessPolicy.AccessTest;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.policy.PolicySelector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,21 +27,21 @@ import org.junit.jupiter.api.Test;
 /** Tests access policy evaluation and the packet filters compiled from a policy. */
 class PolicyEvaluatorTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("10.9.0.0/16"), Prefix.parse("fd09::/64"));
-    private static final FlowEndpoint WEB = node("web-1", Role.PEER, 1, "web", "blue");
-    private static final FlowEndpoint DB = node("db-1", Role.PEER, 2, "db");
-    private static final FlowEndpoint MANAGER = node("m1", Role.MGMT, 3);
-    private static final List<FlowEndpoint> NODES = List.of(WEB, DB, MANAGER);
+    private static final TrafficEndpoint WEB = node("web-1", Role.PEER, 1, "web", "blue");
+    private static final TrafficEndpoint DB = node("db-1", Role.PEER, 2, "db");
+    private static final TrafficEndpoint MANAGER = node("m1", Role.MGMT, 3);
+    private static final List<TrafficEndpoint> NODES = List.of(WEB, DB, MANAGER);
 
-    private static FlowEndpoint node(String name, Role role, int number, String... tags) {
-        return FlowEndpoint.of(
+    private static TrafficEndpoint node(String name, Role role, int number, String... tags) {
+        return TrafficEndpoint.of(
                 new NodeName(name),
                 role,
                 Set.of(tags),
                 List.of(Address.parse("10.9.0." + number), Address.parse("fd09::" + number)));
     }
 
-    private static List<Selector> selectors(String... texts) {
-        return Stream.of(texts).map(Selector::parse).toList();
+    private static List<PolicySelector> selectors(String... texts) {
+        return Stream.of(texts).map(PolicySelector::parse).toList();
     }
 
     private static AccessRule rule(String from, String to, String... ports) {
@@ -55,7 +55,7 @@ class PolicyEvaluatorTest {
         return new AccessPolicy(null, List.of(rules), null);
     }
 
-    private static boolean isAllowed(AccessPolicy policy, FlowEndpoint from, FlowEndpoint to, String port) {
+    private static boolean isAllowed(AccessPolicy policy, TrafficEndpoint from, TrafficEndpoint to, String port) {
         return new PolicyEvaluator(policy, NODES)
                 .firstMatchingRule(from, to, PortRange.parse(port))
                 .isPresent();
@@ -72,9 +72,9 @@ class PolicyEvaluatorTest {
             assertFalse(isAllowed(policy(rule("tag:web", target)), WEB, DB, "tcp/5432"), target);
         }
         AccessPolicy outbound = policy(rule("*", "internet", "tcp/443"), rule("tag:web", "192.168.7.0/24"));
-        assertTrue(isAllowed(outbound, DB, FlowEndpoint.of(Prefix.parse("8.8.8.8/32")), "tcp/443"));
-        assertFalse(isAllowed(outbound, DB, FlowEndpoint.of(Prefix.parse("192.168.7.9/32")), "tcp/443"));
-        assertTrue(isAllowed(outbound, WEB, FlowEndpoint.of(Prefix.parse("192.168.7.9/32")), "udp/9"));
+        assertTrue(isAllowed(outbound, DB, TrafficEndpoint.of(Prefix.parse("8.8.8.8/32")), "tcp/443"));
+        assertFalse(isAllowed(outbound, DB, TrafficEndpoint.of(Prefix.parse("192.168.7.9/32")), "tcp/443"));
+        assertTrue(isAllowed(outbound, WEB, TrafficEndpoint.of(Prefix.parse("192.168.7.9/32")), "udp/9"));
     }
 
     @Test
@@ -89,7 +89,7 @@ class PolicyEvaluatorTest {
     @Test
     void rejectsInvalidPolicyWithActionableError() {
         for (String invalid : List.of("tag:", "role:mgmt", "web 1", "10.0.0.0/40", "Web", "")) {
-            assertThrows(IllegalArgumentException.class, () -> Selector.parse(invalid), invalid);
+            assertThrows(IllegalArgumentException.class, () -> PolicySelector.parse(invalid), invalid);
         }
         for (String invalid : List.of("5432", "tcp/", "tcp/70000", "tcp/9-8", "icmp/8", "sctp/1")) {
             assertThrows(IllegalArgumentException.class, () -> PortRange.parse(invalid), invalid);
@@ -115,8 +115,8 @@ class PolicyEvaluatorTest {
 
     private static AccessTest test(String from, String to, @Nullable String allow, @Nullable String deny) {
         return new AccessTest(
-                Selector.parse(from),
-                Selector.parse(to),
+                PolicySelector.parse(from),
+                PolicySelector.parse(to),
                 allow == null ? null : List.of(PortRange.parse(allow)),
                 deny == null ? null : List.of(PortRange.parse(deny)));
     }
@@ -165,10 +165,10 @@ class PolicyEvaluatorTest {
         };
         String[] ports = {"tcp/80", "tcp/80-90", "udp", "icmp", "tcp"};
         List<Prefix> subnetRoutes = List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0"));
-        List<FlowEndpoint> outside = List.of(
-                FlowEndpoint.of(Prefix.parse("192.168.7.9/32")),
-                FlowEndpoint.of(Prefix.parse("192.168.7.200/32")),
-                FlowEndpoint.of(Prefix.parse("8.8.8.8/32")));
+        List<TrafficEndpoint> outside = List.of(
+                TrafficEndpoint.of(Prefix.parse("192.168.7.9/32")),
+                TrafficEndpoint.of(Prefix.parse("192.168.7.200/32")),
+                TrafficEndpoint.of(Prefix.parse("8.8.8.8/32")));
         for (int round = 0; round < 1_000; round++) {
             List<AccessRule> rules = new ArrayList<>();
             for (int i = random.nextInt(5); i >= 0; i--) {
@@ -179,16 +179,16 @@ class PolicyEvaluatorTest {
             }
             PolicyEvaluator evaluator = new PolicyEvaluator(policy(rules.toArray(AccessRule[]::new)), NODES);
             PacketFilterCompiler compiler = new PacketFilterCompiler(rules, NODES, POOLS);
-            for (FlowEndpoint from : NODES) {
+            for (TrafficEndpoint from : NODES) {
                 for (String port : ports) {
                     PortRange range = PortRange.parse(port);
-                    for (FlowEndpoint to : NODES) {
+                    for (TrafficEndpoint to : NODES) {
                         boolean allowed =
                                 evaluator.firstMatchingRule(from, to, range).isPresent();
                         List<FilterRule> filter = compiler.compile(to, List.of());
                         assertEquals(allowed, filterAllows(filter, from, null, range), () -> rules + port);
                     }
-                    for (FlowEndpoint to : outside) {
+                    for (TrafficEndpoint to : outside) {
                         boolean allowed =
                                 evaluator.firstMatchingRule(from, to, range).isPresent();
                         Address address = to.prefixes().get(0).address();
@@ -202,7 +202,7 @@ class PolicyEvaluatorTest {
 
     /** Returns whether a packet filter allows a flow to the node itself ({@code to} is null) or to a routed address. */
     private static boolean filterAllows(
-            List<FilterRule> filter, FlowEndpoint from, @Nullable Address to, PortRange ports) {
+            List<FilterRule> filter, TrafficEndpoint from, @Nullable Address to, PortRange ports) {
         Address source = from.prefixes().get(0).address();
         return filter.stream()
                 .anyMatch(rule -> rule.from().stream().anyMatch(prefix -> prefix.contains(source))
@@ -217,6 +217,6 @@ class PolicyEvaluatorTest {
         return rule.to().stream()
                 .anyMatch(prefix -> prefix.length() > 0
                         ? prefix.contains(to)
-                        : FlowEndpoint.NON_INTERNET_PREFIXES.stream().noneMatch(excluded -> excluded.contains(to)));
+                        : TrafficEndpoint.NON_INTERNET_PREFIXES.stream().noneMatch(excluded -> excluded.contains(to)));
     }
 }

@@ -12,9 +12,9 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.SecretCipher;
+import io.wgfabric.core.state.ClusterStateFixtures;
 import io.wgfabric.core.state.TestStateMachine;
-import io.wgfabric.core.state.TestStates;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import io.wgfabric.core.state.model.FabricState;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -111,9 +111,9 @@ class BackupTest {
 
     @Test
     void rejectsBrokenAuditChain() {
-        AuditChain audit = state.audit();
-        AuditChain gap = new AuditChain(audit.entries().minus(2L), audit.count(), audit.lastHash());
-        FabricState broken = TestStates.with(state, Objects.requireNonNull(state.cluster()), gap);
+        AuditLogHashChain audit = state.audit();
+        AuditLogHashChain gap = new AuditLogHashChain(audit.entries().minus(2L), audit.count(), audit.lastHash());
+        FabricState broken = ClusterStateFixtures.with(state, Objects.requireNonNull(state.cluster()), gap);
 
         assertTrue(restoreError(Backup.seal(broken, sealer, NOW)).contains("audit log"));
     }
@@ -123,7 +123,7 @@ class BackupTest {
         Cluster c = Objects.requireNonNull(state.cluster());
         Cluster newer = new Cluster(c.id(), c.epoch(), 99, c.pools(), c.caCertificate(), c.created());
 
-        assertTrue(restoreError(Backup.seal(TestStates.with(state, newer, state.audit()), sealer, NOW))
+        assertTrue(restoreError(Backup.seal(ClusterStateFixtures.with(state, newer, state.audit()), sealer, NOW))
                 .contains("level 99"));
     }
 

@@ -31,7 +31,7 @@ import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
@@ -104,23 +104,23 @@ public final class GoldenFileFixtures {
 
     /** An access policy that uses every form of selector and port range. */
     public static final AccessPolicy POLICY = new AccessPolicy(
-            new TreeMap<>(Map.of("db", List.of(Selector.parse("tag:db"), Selector.parse("node:db-1")))),
+            new TreeMap<>(Map.of("db", List.of(PolicySelector.parse("tag:db"), PolicySelector.parse("node:db-1")))),
             List.of(
                     new AccessRule(
-                            List.of(Selector.parse("tag:web"), Selector.parse("role:manager")),
-                            List.of(Selector.parse("db"), Selector.parse("192.168.7.0/24")),
+                            List.of(PolicySelector.parse("tag:web"), PolicySelector.parse("role:manager")),
+                            List.of(PolicySelector.parse("db"), PolicySelector.parse("192.168.7.0/24")),
                             List.of(
                                     PortRange.parse("tcp/5432"),
                                     PortRange.parse("udp/8000-8100"),
                                     PortRange.parse("icmp"))),
-                    new AccessRule(List.of(Selector.ANY), List.of(Selector.INTERNET), null)),
+                    new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.INTERNET), null)),
             List.of(
                     new AccessPolicy.AccessTest(
-                            Selector.parse("tag:web"),
-                            Selector.parse("db"),
+                            PolicySelector.parse("tag:web"),
+                            PolicySelector.parse("db"),
                             List.of(PortRange.parse("tcp/5432")),
                             List.of(PortRange.parse("tcp/22"))),
-                    new AccessPolicy.AccessTest(Selector.ANY, Selector.ANY, null, null)));
+                    new AccessPolicy.AccessTest(PolicySelector.ANY, PolicySelector.ANY, null, null)));
 
     public static final DnsSettings DNS = new DnsSettings(
             "corp.example",

@@ -13,9 +13,9 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.CommandRegistry;
-import io.wgfabric.core.state.GoldenSnapshotStates;
+import io.wgfabric.core.state.GoldenSnapshotFixtures;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.state.model.FabricState;
 import java.lang.reflect.RecordComponent;
@@ -48,7 +48,7 @@ class GoldenFormatTest {
     }
 
     static Stream<String> snapshotNames() {
-        return GoldenSnapshotStates.all().keySet().stream();
+        return GoldenSnapshotFixtures.all().keySet().stream();
     }
 
     static Stream<String> netmapNames() {
@@ -89,7 +89,7 @@ class GoldenFormatTest {
     @ParameterizedTest
     @MethodSource("snapshotNames")
     void snapshotMatchesGoldenFile(String name) {
-        FabricState value = value(GoldenSnapshotStates.all(), name);
+        FabricState value = value(GoldenSnapshotFixtures.all(), name);
         byte[] encoded = StateCodec.encode(value);
         assertEquals(value, StateCodec.decodeState(GoldenFiles.read("snapshot/" + name, encoded)));
         GoldenFiles.check("snapshot/" + name, encoded);
@@ -98,11 +98,11 @@ class GoldenFormatTest {
     @ParameterizedTest
     @MethodSource("snapshotNames")
     void snapshotAuditChainVerifies(String name) {
-        byte[] encoded = StateCodec.encode(value(GoldenSnapshotStates.all(), name));
+        byte[] encoded = StateCodec.encode(value(GoldenSnapshotFixtures.all(), name));
         Bytes previousHash = Bytes.of(new byte[32]);
         for (var entry : StateCodec.decodeState(GoldenFiles.read("snapshot/" + name, encoded))
                 .auditEntries()) {
-            assertTrue(AuditChain.verify(previousHash, entry), "hash of audit entry " + entry.number());
+            assertTrue(AuditLogHashChain.verify(previousHash, entry), "hash of audit entry " + entry.number());
             previousHash = entry.hash();
         }
     }
@@ -198,7 +198,7 @@ class GoldenFormatTest {
         coverage.visit(GoldenFileFixtures.envelopeWithProposer());
         GoldenFileFixtures.outcomes().values().forEach(coverage::visit);
         coverage.visit(GoldenFileFixtures.netmaps());
-        coverage.visit(GoldenSnapshotStates.all());
+        coverage.visit(GoldenSnapshotFixtures.all());
         assertEquals(List.of(), coverage.missing());
     }
 

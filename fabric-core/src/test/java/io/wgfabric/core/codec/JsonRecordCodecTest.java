@@ -15,7 +15,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.crypto.CaCertificate;
-import io.wgfabric.core.state.GoldenSnapshotStates;
+import io.wgfabric.core.state.GoldenSnapshotFixtures;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.core.wire.CertificateResponse;
 import io.wgfabric.core.wire.Heartbeat;
@@ -45,7 +45,7 @@ class JsonRecordCodecTest {
         List<Object> values = new ArrayList<>();
         values.addAll(GoldenFileFixtures.netmaps().values());
         values.addAll(GoldenFileFixtures.deltas().values());
-        GoldenSnapshotStates.all()
+        GoldenSnapshotFixtures.all()
                 .values()
                 .forEach(state -> values.addAll(state.nodes().values()));
         PresharedKeyRequest.PeerPair pair = new PresharedKeyRequest.PeerPair(

@@ -19,7 +19,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.NetmapWithDigest;
-import io.wgfabric.core.replica.OfflineReplica;
+import io.wgfabric.core.replica.OfflineStateLoader;
 import io.wgfabric.core.state.TestStateMachine;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -83,9 +83,10 @@ record FuzzCorpus(
         String signed = new JoinTokenCodec(CLUSTER, tokenPair.getPrivate(), tokenPair.getPublic()).sign(token);
         var signer = ca.issueNetmapSigner(CLUSTER, 1, netmapPair.getPublic(), TIME);
         NetmapSigner netmaps = new NetmapSigner(netmapPair.getPrivate(), signer, ca.certificate());
-        Netmap netmap = Netmap.of(OfflineReplica.viewOf(FuzzTargets.state())).orElseThrow();
+        Netmap netmap =
+                Netmap.of(OfflineStateLoader.viewOf(FuzzTargets.state())).orElseThrow();
         Netmap later =
-                Netmap.of(OfflineReplica.viewOf(FuzzTargets.laterState())).orElseThrow();
+                Netmap.of(OfflineStateLoader.viewOf(FuzzTargets.laterState())).orElseThrow();
         NetmapDelta delta = NetmapDelta.between(NetmapWithDigest.of(netmap), NetmapWithDigest.of(later));
         return new FuzzCorpus(
                 ascii(signed),

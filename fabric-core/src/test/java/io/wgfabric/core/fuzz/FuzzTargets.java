@@ -47,12 +47,12 @@ import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.NetmapWithDigest;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.replica.OfflineReplica;
+import io.wgfabric.core.replica.OfflineStateLoader;
+import io.wgfabric.core.state.ClusterStateFixtures;
 import io.wgfabric.core.state.FabricStateMachine;
-import io.wgfabric.core.state.GoldenSnapshotStates;
+import io.wgfabric.core.state.GoldenSnapshotFixtures;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TestStateMachine;
-import io.wgfabric.core.state.TestStates;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.core.wire.Heartbeat;
@@ -148,7 +148,7 @@ final class FuzzTargets {
     }
 
     private static Netmap netmapOf(FabricState state) {
-        return Netmap.of(OfflineReplica.viewOf(state)).orElseThrow();
+        return Netmap.of(OfflineStateLoader.viewOf(state)).orElseThrow();
     }
 
     private static List<byte[]> golden(String directory) {
@@ -358,7 +358,7 @@ final class FuzzTargets {
         assertEquals(result.outcome(), StateCodec.decodeOutcome(StateCodec.encode(result.outcome())));
         FabricState after = result.state();
         if (result.outcome() instanceof Outcome.Rejected) {
-            assertEquals(state, TestStates.withoutBookkeeping(after, state));
+            assertEquals(state, ClusterStateFixtures.withoutBookkeeping(after, state));
             assertSame(state.nodes(), after.nodes());
             return false;
         }
@@ -378,8 +378,8 @@ final class FuzzTargets {
 
     private static List<byte[]> snapshots() {
         return List.of(
-                StateCodec.encode(GoldenSnapshotStates.baseState()),
-                StateCodec.encode(GoldenSnapshotStates.withRotatedSealingKey()),
+                StateCodec.encode(GoldenSnapshotFixtures.baseState()),
+                StateCodec.encode(GoldenSnapshotFixtures.withRotatedSealingKey()),
                 StateCodec.encode(state()));
     }
 

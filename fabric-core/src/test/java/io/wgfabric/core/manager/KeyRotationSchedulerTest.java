@@ -16,7 +16,7 @@ import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.presence.NodePresenceTracker;
-import io.wgfabric.core.replica.StateView;
+import io.wgfabric.core.replica.ReplicatedStateView;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TestStateMachine;
@@ -49,7 +49,7 @@ class KeyRotationSchedulerTest {
     }
 
     private List<NodeId> due(Instant now) {
-        return scheduler.due(new StateView(commands.state), presence, now).stream()
+        return scheduler.due(new ReplicatedStateView(commands.state), presence, now).stream()
                 .map(Node::id)
                 .toList();
     }
@@ -102,7 +102,7 @@ class KeyRotationSchedulerTest {
     @Test
     void retriesAbortedRotationAfterDelay() {
         Instant now = commands.node(NODES).keysValidSince().plus(MONTH);
-        scheduler.recordAttempt(new StateView(commands.state), NodeId.of(NODES), now);
+        scheduler.recordAttempt(new ReplicatedStateView(commands.state), NodeId.of(NODES), now);
         assertFalse(due(now.plus(RETRY_DELAY).minusMillis(1)).contains(NodeId.of(NODES)));
         assertEquals(NodeId.of(NODES), due(now.plus(RETRY_DELAY)).get(0));
     }
@@ -111,12 +111,12 @@ class KeyRotationSchedulerTest {
     @Test
     void newPskGenerationMakesKeysDueImmediately() {
         commands.commit(new Command.SetMeshPolicy(MeshSettings.DEFAULT));
-        scheduler.recordAttempt(new StateView(commands.state), NodeId.of(NODES), commands.now);
+        scheduler.recordAttempt(new ReplicatedStateView(commands.state), NodeId.of(NODES), commands.now);
         commands.commit(new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[61])));
         List<NodeId> due = due(commands.now);
         assertEquals(BATCH_SIZE, due.size());
         assertEquals(NodeId.of(NODES), due.get(0));
-        scheduler.recordAttempt(new StateView(commands.state), NodeId.of(NODES), commands.now);
+        scheduler.recordAttempt(new ReplicatedStateView(commands.state), NodeId.of(NODES), commands.now);
         assertFalse(due(commands.now).contains(NodeId.of(NODES)));
         commands.commit(new InternalCommand.SetPresharedKeys(1, 0, null));
         assertEquals(List.of(), due(commands.now));

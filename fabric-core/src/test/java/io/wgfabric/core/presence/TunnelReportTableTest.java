@@ -107,7 +107,7 @@ class TunnelReportTableTest {
         NodePresenceTracker sender = new NodePresenceTracker(() -> now);
         NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3_600));
         List<byte[]> sent = new ArrayList<>();
-        ReplicatedLog log = DatagramCapturingLog.create(sent::add);
+        ReplicatedLog log = BroadcastCapturingLog.create(sent::add);
         sender.recordHeartbeat(TWO, heartbeat());
         sender.recordHeartbeat(ONE, heartbeat(direct(TWO, 7L), direct(NodeId.of(77), 7L)));
         now = now.plusSeconds(2);
@@ -132,7 +132,7 @@ class TunnelReportTableTest {
         LongStream.range(1_000, 2_000)
                 .forEach(number -> sender.recordHeartbeat(NodeId.of(number), heartbeat(maxReports)));
         List<byte[]> sent = new ArrayList<>();
-        sender.gossip(DatagramCapturingLog.create(sent::add));
+        sender.gossip(BroadcastCapturingLog.create(sent::add));
 
         assertTrue(sent.stream().allMatch(datagram -> datagram.length <= ReplicatedLog.MAX_DATAGRAM_BYTES));
         assertEquals(2, sent.stream().filter(datagram -> datagram[0] == '{').count());

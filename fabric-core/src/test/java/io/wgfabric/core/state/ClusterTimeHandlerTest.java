@@ -96,7 +96,7 @@ class ClusterTimeHandlerTest {
                     new Outcome.Accepted(new Revision(1_000 + i), List.of()),
                     START);
         }
-        machine.state = TestStates.with(machine.state, full);
+        machine.state = ClusterStateFixtures.with(machine.state, full);
 
         Instant jumped = START.plusSeconds(61);
         Command next = machine.createToken(2, Role.PEER, 1);

@@ -79,7 +79,7 @@ class DeviceHandlerTest {
     private void assertRejected(Reason reason, Actor actor, Command command) {
         FabricState before = machine.state;
         assertEquals(reason, TestStateMachine.reasonOf(machine.apply(actor, command)));
-        assertEquals(before, TestStates.withoutBookkeeping(machine.state, before));
+        assertEquals(before, ClusterStateFixtures.withoutBookkeeping(machine.state, before));
     }
 
     @Test

@@ -79,7 +79,7 @@ class IdempotencyTableTest {
         int firstIndex = 1_000;
         IdempotencyTable full =
                 addOutcomes(machine.state.requests(), firstIndex, firstIndex + Limits.MAX_RETAINED_OUTCOMES - 2, START);
-        FabricState before = TestStates.with(machine.state, full);
+        FabricState before = ClusterStateFixtures.with(machine.state, full);
         assertEquals(Limits.MAX_RETAINED_OUTCOMES, full.order().size());
 
         CommandEnvelope second = new CommandEnvelope(

@@ -16,7 +16,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.replica.StateView;
+import io.wgfabric.core.replica.ReplicatedStateView;
 import java.time.Duration;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -35,7 +35,7 @@ class NodeApprovalTest {
     }
 
     private boolean isInNetmap(long node) {
-        Netmap netmap = Netmap.of(new StateView(machine.state)).orElseThrow();
+        Netmap netmap = Netmap.of(new ReplicatedStateView(machine.state)).orElseThrow();
         return netmap.member(NodeId.of(node)).isPresent();
     }
 

@@ -10,7 +10,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -38,7 +38,7 @@ class NodeUpdateAuditLogTest {
 
         assertEquals(adminEntries, List.copyOf(machine.state.auditEntries()));
         assertEquals("join-node", adminEntries.get(adminEntries.size() - 1).action());
-        AuditChain routine = machine.state.routineAudit();
+        AuditLogHashChain routine = machine.state.routineAudit();
         assertEquals(Limits.MAX_ROUTINE_AUDIT_ENTRIES, routine.entries().size());
         assertEquals(Limits.MAX_ROUTINE_AUDIT_ENTRIES + 10, routine.count());
         assertTrue(routine.isIntact());

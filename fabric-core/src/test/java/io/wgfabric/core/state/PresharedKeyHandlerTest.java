@@ -23,7 +23,7 @@ import io.wgfabric.api.security.PresharedKeyState;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.replica.StateView;
+import io.wgfabric.core.replica.ReplicatedStateView;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
 import io.wgfabric.core.state.InternalCommand.JoinNode;
 import io.wgfabric.core.state.InternalCommand.PublishKey;
@@ -175,6 +175,6 @@ class PresharedKeyHandlerTest {
     }
 
     private Netmap netmap() {
-        return Netmap.of(new StateView(machine.state)).orElseThrow();
+        return Netmap.of(new ReplicatedStateView(machine.state)).orElseThrow();
     }
 }

@@ -23,7 +23,7 @@ import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.replica.StateView;
+import io.wgfabric.core.replica.ReplicatedStateView;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -71,7 +71,7 @@ class RoutingHandlerTest {
     }
 
     private Netmap netmap() {
-        return Netmap.of(new StateView(machine.state)).orElseThrow();
+        return Netmap.of(new ReplicatedStateView(machine.state)).orElseThrow();
     }
 
     private Netmap.Member member(long node) {

@@ -34,7 +34,7 @@ class SealingKeyHandlerTest {
 
     @BeforeEach
     void setUp() {
-        machine.state = TestStates.with(
+        machine.state = ClusterStateFixtures.with(
                 machine.state, TreePMap.singleton("token-key", OLD_SECRET).plus("authority-key", OLD_SECRET));
         join(1, MANAGER_KEY);
         join(2, MANAGER_KEY);
@@ -123,7 +123,7 @@ class SealingKeyHandlerTest {
     void onlyAdminCanRotateSealingKey() {
         Operator second =
                 new Operator(OperatorId.of(2), "second", Operator.AccessLevel.OPERATOR, Bytes.of(new byte[32]));
-        machine.state = TestStates.with(machine.state, second);
+        machine.state = ClusterStateFixtures.with(machine.state, second);
         Actor operator = new Actor(Actor.Kind.OPERATOR, second.id().text(), "");
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");
 

@@ -21,7 +21,7 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.state.model.FabricState;
 import java.time.Duration;
@@ -192,7 +192,7 @@ class StateMachineDeterminismTest {
         List<AuditEntry> entries = new ArrayList<>(state.auditEntries());
         Bytes previousHash = Bytes.of(new byte[32]);
         for (AuditEntry entry : entries) {
-            assertTrue(AuditChain.verify(previousHash, entry), "invalid hash in audit entry " + entry.number());
+            assertTrue(AuditLogHashChain.verify(previousHash, entry), "invalid hash in audit entry " + entry.number());
             previousHash = entry.hash();
         }
         assertEquals(previousHash, state.audit().lastHash());

@@ -11,7 +11,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.replica.StateView;
+import io.wgfabric.core.replica.ReplicatedStateView;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +25,7 @@ class TombstoneTableTest {
     }
 
     private List<NodeId> visibleTombstones() {
-        return new StateView(machine.state)
+        return new ReplicatedStateView(machine.state)
                 .removedNodes().stream().map(RemovedNode::id).toList();
     }
 
@@ -36,7 +36,7 @@ class TombstoneTableTest {
         Actor self = new Actor(Actor.Kind.PEER, NodeId.of(1).text(), "192.0.2.1");
         machine.commit(self, new Command.RemoveNode(NodeId.of(1), "left"));
         RemovedNode removed =
-                new StateView(machine.state).removedNode(NodeId.of(1)).orElseThrow();
+                new ReplicatedStateView(machine.state).removedNode(NodeId.of(1)).orElseThrow();
         assertEquals(machine.now, removed.removed());
         assertEquals("left", removed.cause());
         assertEquals(self, removed.by());
@@ -78,6 +78,7 @@ class TombstoneTableTest {
     void rejoiningDeletesTombstone() {
         joinAndRemove(1);
         machine.join(token, 1).orThrow();
-        assertTrue(new StateView(machine.state).removedNode(NodeId.of(1)).isEmpty());
+        assertTrue(
+                new ReplicatedStateView(machine.state).removedNode(NodeId.of(1)).isEmpty());
     }
 }

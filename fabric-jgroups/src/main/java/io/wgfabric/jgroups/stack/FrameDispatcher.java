@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.net.FrameType;
 import io.wgfabric.jgroups.net.RaftMemberAuthorizer;
 import io.wgfabric.jgroups.raft.RaftEvent;
@@ -17,7 +17,7 @@ final class FrameDispatcher {
     private final RaftMailbox mailbox;
     private final RaftProposalTracker proposals;
     private final RaftExecutors executors;
-    private final Supplier<@Nullable Replica> replica;
+    private final Supplier<@Nullable ReplicatedStateMachine> replica;
     private volatile @Nullable BiConsumer<String, byte[]> datagramListener;
 
     FrameDispatcher(
@@ -26,7 +26,7 @@ final class FrameDispatcher {
             RaftMailbox mailbox,
             RaftProposalTracker proposals,
             RaftExecutors executors,
-            Supplier<@Nullable Replica> replica) {
+            Supplier<@Nullable ReplicatedStateMachine> replica) {
         this.transport = transport;
         this.authorizer = authorizer;
         this.mailbox = mailbox;
@@ -71,7 +71,7 @@ final class FrameDispatcher {
     }
 
     private void handleForwarded(String from, RaftFrame.ForwardedProposal proposal) {
-        Replica target = replica.get();
+        ReplicatedStateMachine target = replica.get();
         if (target == null) {
             return;
         }

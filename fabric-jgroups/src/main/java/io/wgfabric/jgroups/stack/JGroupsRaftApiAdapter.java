@@ -16,13 +16,13 @@ record JGroupsRaftApiAdapter(RaftNode node, RaftEngine engine) implements Fabric
 
     @Override
     public long lastAppended() {
-        RaftLoop.PublishedState state = engine.publishedState();
+        RaftLoop.RaftCoreStatus state = engine.publishedState();
         return state == null ? 0 : state.lastIndex();
     }
 
     @Override
     public long logSize() {
-        RaftLoop.PublishedState state = engine.publishedState();
+        RaftLoop.RaftCoreStatus state = engine.publishedState();
         return state == null ? 0 : state.lastIndex() - state.baseIndex();
     }
 

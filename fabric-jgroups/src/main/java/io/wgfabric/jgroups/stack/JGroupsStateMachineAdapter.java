@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -9,10 +9,10 @@ import java.util.function.Supplier;
 import org.jgroups.raft.StateMachine;
 
 /**
- * Adapts a jgroups-raft state machine to a {@link Replica}. An exception from the state machine halts the member;
+ * Adapts a jgroups-raft state machine to a {@link ReplicatedStateMachine}. An exception from the state machine halts the member;
  * upstream jgroups-raft reports it and continues, which lets the replica diverge permanently.
  */
-public record JGroupsStateMachineAdapter(StateMachine machine) implements Replica {
+public record JGroupsStateMachineAdapter(StateMachine machine) implements ReplicatedStateMachine {
     private static final System.Logger LOG = System.getLogger(JGroupsStateMachineAdapter.class.getName());
 
     /** The sentinel for a null result, which the log cannot carry. */

@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
@@ -34,7 +34,7 @@ public final class LogApplier implements Runnable {
     /** The maximum size of entries queued for applying. Only entries already in flight can exceed it. */
     static final long MAX_BACKLOG_BYTES = 64L << 20;
 
-    private final Replica replica;
+    private final ReplicatedStateMachine replica;
     private final RaftProposalTracker proposals;
     private final SnapshotStore snapshotStore;
     private final SnapshotPolicy policy;
@@ -60,7 +60,7 @@ public final class LogApplier implements Runnable {
 
     /** Creates an applier that calls {@code onFatalError} if an error leaves the replica in an unknown state. */
     public LogApplier(
-            Replica replica,
+            ReplicatedStateMachine replica,
             RaftProposalTracker proposals,
             SnapshotStore snapshotStore,
             SnapshotPolicy policy,

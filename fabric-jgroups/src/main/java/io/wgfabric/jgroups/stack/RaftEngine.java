@@ -1,9 +1,9 @@
 package io.wgfabric.jgroups.stack;
 
 import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.RaftSettings;
@@ -60,7 +60,12 @@ final class RaftEngine {
     }
 
     /** Restores the replica from the snapshot and the committed entries, then starts both threads. */
-    void start(RaftCore core, WriteAheadLog storage, Replica target, RaftProposalTracker proposals, FrameSender network)
+    void start(
+            RaftCore core,
+            WriteAheadLog storage,
+            ReplicatedStateMachine target,
+            RaftProposalTracker proposals,
+            FrameSender network)
             throws IOException {
         LogApplier logApplier = new LogApplier(
                 target,
@@ -96,19 +101,19 @@ final class RaftEngine {
         });
     }
 
-    RaftLoop.@Nullable PublishedState publishedState() {
+    RaftLoop.@Nullable RaftCoreStatus publishedState() {
         RaftLoop raftLoop = loop;
         return raftLoop == null ? null : raftLoop.publishedState();
     }
 
     /** Returns the time after which an unresponsive member is considered dead: two election timeouts. */
     long keepaliveTimeoutMillis() {
-        RaftLoop.PublishedState state = publishedState();
+        RaftLoop.RaftCoreStatus state = publishedState();
         return 2 * (state == null ? settings.electionMillis() : state.electionMillis());
     }
 
     VoterConfiguration configuration() {
-        RaftLoop.PublishedState state = publishedState();
+        RaftLoop.RaftCoreStatus state = publishedState();
         return state == null ? VoterConfiguration.NONE : state.configuration();
     }
 
@@ -128,7 +133,7 @@ final class RaftEngine {
             return new RaftMemberStatus(
                     self, RaftMemberStatus.Role.LEARNER, null, 0, 0, 0, new TreeSet<>(), connected.get());
         }
-        RaftLoop.PublishedState state = raftLoop.publishedState();
+        RaftLoop.RaftCoreStatus state = raftLoop.publishedState();
         boolean stopped = halted;
         return new RaftMemberStatus(
                 self,

@@ -24,7 +24,7 @@ public sealed interface RaftFrame {
     record ProposalRejection(long term, long requestId) implements RaftFrame {}
 
     /** A read or membership change request sent to the leader. */
-    record QueryRequest(long requestId, PendingLeaderQuery.Kind kind, String member) implements RaftFrame {}
+    record QueryRequest(long requestId, PendingLeaderRequest.Kind kind, String member) implements RaftFrame {}
 
     /** The response to a {@link QueryRequest}: either the index to wait for or a rejection reason. */
     record QueryResponse(long requestId, @Nullable RejectReason rejectReason, long index) implements RaftFrame {}
@@ -90,8 +90,8 @@ public sealed interface RaftFrame {
         return remaining;
     }
 
-    private static PendingLeaderQuery.Kind queryKindOf(long code) {
-        for (PendingLeaderQuery.Kind kind : PendingLeaderQuery.Kind.values()) {
+    private static PendingLeaderRequest.Kind queryKindOf(long code) {
+        for (PendingLeaderRequest.Kind kind : PendingLeaderRequest.Kind.values()) {
             if (kind.code() == code) {
                 return kind;
             }

@@ -28,7 +28,7 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
     private static final int CHUNK_BYTES = 1 << 18;
 
     /** An immutable copy of the Raft core's state for other threads, published before entries are applied. */
-    record PublishedState(
+    record RaftCoreStatus(
             RaftCore.Role role,
             @Nullable String leader,
             long term,
@@ -47,7 +47,7 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
             };
         }
 
-        boolean hasStatusChange(PublishedState other) {
+        boolean hasStatusChange(RaftCoreStatus other) {
             return role != other.role
                     || term != other.term
                     || !Objects.equals(leader, other.leader)
@@ -65,7 +65,7 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
     private final LogApplier applier;
     private final Runnable onStatusChange;
     private final Consumer<Throwable> onFatalError;
-    private volatile PublishedState publishedState;
+    private volatile RaftCoreStatus publishedState;
     private volatile boolean sendingSnapshot;
     private volatile boolean stopped;
 
@@ -92,7 +92,7 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
         this.publishedState = captureState();
     }
 
-    PublishedState publishedState() {
+    RaftCoreStatus publishedState() {
         return publishedState;
     }
 
@@ -178,8 +178,8 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
         proposals.onQueryResult(result);
     }
 
-    private PublishedState captureState() {
-        return new PublishedState(
+    private RaftCoreStatus captureState() {
+        return new RaftCoreStatus(
                 core.role(),
                 core.leader(),
                 core.term(),
@@ -193,8 +193,8 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
     /** Publishes the core's state before the step's entries are applied or its results are delivered. */
     @Override
     public void onStateChanged() {
-        PublishedState previous = publishedState;
-        PublishedState current = captureState();
+        RaftCoreStatus previous = publishedState;
+        RaftCoreStatus current = captureState();
         publishedState = current;
         sendingSnapshot = core.isSendingSnapshot();
         if (current.term() != previous.term() || !Objects.equals(current.leader(), previous.leader())) {

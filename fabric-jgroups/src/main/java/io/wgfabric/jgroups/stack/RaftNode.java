@@ -1,11 +1,11 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.LogMetricsListener;
+import io.wgfabric.core.log.RaftLogMetricsListener;
 import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.net.FrameType;
 import io.wgfabric.jgroups.net.RaftConnectionManager;
 import io.wgfabric.jgroups.net.RaftMemberAuthorizer;
@@ -50,9 +50,9 @@ public final class RaftNode implements RaftConnectionManager.Listener {
     private final RaftProposalTracker proposals;
     private final FrameDispatcher dispatcher;
     private final ClusterBootstrapper bootstrapper;
-    private final ConnectivityReporter connectivity;
+    private final ConnectedMembersNotifier connectivity;
 
-    private volatile @Nullable Replica replica;
+    private volatile @Nullable ReplicatedStateMachine replica;
     private volatile @Nullable JChannel channel;
     private boolean started;
     private boolean closed;
@@ -93,10 +93,10 @@ public final class RaftNode implements RaftConnectionManager.Listener {
                 mailbox,
                 executors::runCallback,
                 System::nanoTime,
-                () -> NoLeaderMessageBuilder.of(status()));
+                () -> NoLeaderErrorFormatter.of(status()));
         this.dispatcher = new FrameDispatcher(transport, authorizer, mailbox, proposals, executors, () -> replica);
         this.bootstrapper = new ClusterBootstrapper(self, connections, storage, engine::executeDiskTask);
-        this.connectivity = new ConnectivityReporter(mailbox, connections);
+        this.connectivity = new ConnectedMembersNotifier(mailbox, connections);
         executors.addListener(raft::publishRoleChange);
     }
 
@@ -119,7 +119,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         return result;
     }
 
-    public synchronized void start(Replica target) {
+    public synchronized void start(ReplicatedStateMachine target) {
         if (started || closed) {
             throw new IllegalStateException("the log has already been started or closed");
         }
@@ -140,7 +140,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         executors.startTicking(TIMER_MILLIS, this::tick);
     }
 
-    private void startEngine(Replica target) throws IOException {
+    private void startEngine(ReplicatedStateMachine target) throws IOException {
         WriteAheadLog wal = storage.open();
         connections.setBootstrapId(wal.bootstrapId());
         connections.start();
@@ -188,7 +188,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
             executors.newThread("leave", currentChannel::close).start();
         }
         executors.newThread("disconnect", connections::close).start();
-        Replica target = replica;
+        ReplicatedStateMachine target = replica;
         if (target != null) {
             executors.runCallback(() -> target.onHalt(cause));
         }
@@ -210,7 +210,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         return request;
     }
 
-    public void setMeter(LogMetricsListener newMeter) {
+    public void setMeter(RaftLogMetricsListener newMeter) {
         storage.setMeter(newMeter);
     }
 
@@ -219,15 +219,15 @@ public final class RaftNode implements RaftConnectionManager.Listener {
     }
 
     public CompletableFuture<Void> barrier(Duration timeout) {
-        return withTimer(proposals.query(PendingLeaderQuery.Kind.READ, "", timeout));
+        return withTimer(proposals.query(PendingLeaderRequest.Kind.READ, "", timeout));
     }
 
     public CompletableFuture<Void> addVoter(String id, Duration timeout) {
-        return withTimer(proposals.query(PendingLeaderQuery.Kind.ADD_VOTER, id, timeout));
+        return withTimer(proposals.query(PendingLeaderRequest.Kind.ADD_VOTER, id, timeout));
     }
 
     public CompletableFuture<Void> removeVoter(String id, Duration timeout) {
-        return withTimer(proposals.query(PendingLeaderQuery.Kind.REMOVE_VOTER, id, timeout));
+        return withTimer(proposals.query(PendingLeaderRequest.Kind.REMOVE_VOTER, id, timeout));
     }
 
     public CompletableFuture<Void> snapshot() {

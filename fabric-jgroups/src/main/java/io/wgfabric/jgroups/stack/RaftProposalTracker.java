@@ -80,7 +80,7 @@ public final class RaftProposalTracker {
     private final AtomicLong requestIds;
     private final Map<Long, PendingProposal> pending = new ConcurrentHashMap<>();
     private final AtomicLong pendingBytes = new AtomicLong();
-    private final LeaderQueryTracker queries;
+    private final LeaderRequestTracker queries;
     private final ProposalDeduplicator deduplicator = new ProposalDeduplicator();
     private volatile Leadership leadership = new Leadership(0, null);
     /** The time since which no leader has been known; null while there is a leader and before the first tick. */
@@ -113,7 +113,7 @@ public final class RaftProposalTracker {
         this.nanoClock = nanoClock;
         this.noLeaderMessage = noLeaderMessage;
         this.queries =
-                new LeaderQueryTracker(self, initialId, maxPending, network, mailbox, callbackExecutor, nanoClock);
+                new LeaderRequestTracker(self, initialId, maxPending, network, mailbox, callbackExecutor, nanoClock);
     }
 
     public CompletableFuture<byte[]> append(byte[] command, Duration timeout) {
@@ -189,14 +189,14 @@ public final class RaftProposalTracker {
         return attemptId >>> ATTEMPT_BITS;
     }
 
-    public CompletableFuture<Void> query(PendingLeaderQuery.Kind kind, String member, Duration timeout) {
+    public CompletableFuture<Void> query(PendingLeaderRequest.Kind kind, String member, Duration timeout) {
         if (stopCause != null) {
             return CompletableFuture.failedFuture(stoppedException(Outcome.NOT_APPLIED));
         }
         if (isQuorumLost()) {
             return CompletableFuture.failedFuture(ReplicatedLogException.noQuorum(noLeaderMessage.get()));
         }
-        PendingLeaderQuery query;
+        PendingLeaderRequest query;
         try {
             query = queries.submit(kind, member, timeout);
         } catch (ReplicatedLogException e) {

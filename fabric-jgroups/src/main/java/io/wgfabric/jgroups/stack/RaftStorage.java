@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.LogMetricsListener;
+import io.wgfabric.core.log.RaftLogMetricsListener;
 import io.wgfabric.jgroups.wal.SnapshotStore;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
@@ -14,7 +14,7 @@ final class RaftStorage {
     private final String cluster;
     private final String self;
     private final Path directory;
-    private volatile LogMetricsListener meter = LogMetricsListener.NONE;
+    private volatile RaftLogMetricsListener meter = RaftLogMetricsListener.NONE;
     private volatile @Nullable WriteAheadLog wal;
 
     RaftStorage(String cluster, String self, Path directory) {
@@ -34,7 +34,7 @@ final class RaftStorage {
         return wal;
     }
 
-    void setMeter(LogMetricsListener newMeter) {
+    void setMeter(RaftLogMetricsListener newMeter) {
         meter = newMeter;
         WriteAheadLog storage = wal;
         if (storage != null) {

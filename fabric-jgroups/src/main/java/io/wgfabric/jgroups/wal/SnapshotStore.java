@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.wal;
 
-import io.wgfabric.core.log.LogMetricsListener;
+import io.wgfabric.core.log.RaftLogMetricsListener;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.io.IOException;
@@ -24,7 +24,7 @@ public final class SnapshotStore {
     public record StoredSnapshot(String file, SnapshotMeta meta, long dataOffset, long size, int checksum) {}
 
     private final RaftDisk disk;
-    private volatile LogMetricsListener meter = LogMetricsListener.NONE;
+    private volatile RaftLogMetricsListener meter = RaftLogMetricsListener.NONE;
     private volatile @Nullable StoredSnapshot latest;
     private volatile @Nullable StoredSnapshot pinned;
     /** The last snapshot that was read in full and matched its checksum. */
@@ -42,7 +42,7 @@ public final class SnapshotStore {
         return disk + "/" + file;
     }
 
-    void setMeter(LogMetricsListener newMeter) {
+    void setMeter(RaftLogMetricsListener newMeter) {
         meter = newMeter;
     }
 

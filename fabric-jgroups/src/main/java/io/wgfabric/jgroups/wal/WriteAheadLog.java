@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.wal;
 
-import io.wgfabric.core.log.LogMetricsListener;
+import io.wgfabric.core.log.RaftLogMetricsListener;
 import io.wgfabric.jgroups.raft.PersistentRaftState;
 import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
@@ -26,7 +26,7 @@ public final class WriteAheadLog implements Closeable {
     private final HardStateFile hardState;
     private final SegmentedLog log;
     private final SnapshotStore snapshots;
-    private volatile LogMetricsListener meter = LogMetricsListener.NONE;
+    private volatile RaftLogMetricsListener meter = RaftLogMetricsListener.NONE;
 
     private WriteAheadLog(RaftDisk disk, String owner, long segmentBytes) throws IOException {
         this.disk = disk;
@@ -171,7 +171,7 @@ public final class WriteAheadLog implements Closeable {
         meter.entriesWritten(entries.size(), System.nanoTime() - startNanos);
     }
 
-    public void setMeter(LogMetricsListener newMeter) {
+    public void setMeter(RaftLogMetricsListener newMeter) {
         meter = newMeter;
         snapshots.setMeter(newMeter);
     }

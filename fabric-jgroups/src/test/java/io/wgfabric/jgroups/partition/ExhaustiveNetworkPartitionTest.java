@@ -31,7 +31,7 @@ final class ExhaustiveNetworkPartitionTest {
     @Test
     void clusterRecoversFromEveryPartition(@TempDir Path directory) throws Exception {
         try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, MEMBERS)) {
-            for (List<PartitionTestLink> pattern : PartitionTestLink.partitionPatterns(MEMBERS)) {
+            for (List<PartitionableLink> pattern : PartitionableLink.partitionPatterns(MEMBERS)) {
                 cluster.partition(pattern, PARTITION_DURATION, LEADER_TARGET);
                 cluster.heal();
                 cluster.awaitSteadyState();
@@ -43,16 +43,16 @@ final class ExhaustiveNetworkPartitionTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
     void restoredLinkSustainsQuorum(int third, @TempDir Path directory) throws Exception {
-        List<PartitionTestLink> link = PartitionTestLink.partitionPatterns(3).stream()
+        List<PartitionableLink> link = PartitionableLink.partitionPatterns(3).stream()
                 .filter(cut ->
-                        cut.size() == 1 && !PartitionTestLink.allOf(third, 3).containsAll(cut))
+                        cut.size() == 1 && !PartitionableLink.allOf(third, 3).containsAll(cut))
                 .findFirst()
                 .orElseThrow();
         try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 3)) {
             cluster.partition(link, PARTITION_DURATION, FOLLOWER_TARGET);
             System.out.printf(
                     "all members caught up after %d ms%n", cluster.heal().toMillis());
-            cluster.partition(PartitionTestLink.allOf(third, 3), PARTITION_DURATION, LEADER_TARGET);
+            cluster.partition(PartitionableLink.allOf(third, 3), PARTITION_DURATION, LEADER_TARGET);
         }
     }
 }

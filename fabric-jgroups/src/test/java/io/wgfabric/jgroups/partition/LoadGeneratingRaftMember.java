@@ -1,7 +1,7 @@
 package io.wgfabric.jgroups.partition;
 
 import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.jgroups.TestCertificateAuthority;
 import java.io.BufferedReader;
@@ -130,7 +130,7 @@ final class LoadGeneratingRaftMember {
                 String.join(",", status.connected()));
     }
 
-    private static final class CountingReplica implements Replica {
+    private static final class CountingReplica implements ReplicatedStateMachine {
         private long count;
 
         @Override

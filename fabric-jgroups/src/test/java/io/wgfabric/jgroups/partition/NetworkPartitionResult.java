@@ -8,11 +8,11 @@ import java.util.stream.Collectors;
 /**
  * The write outage measured during one network partition, printed as a table row.
  *
- * @param cut the links that were cut, by position; see {@link PartitionTestLink#partitionPatterns}
+ * @param cut the links that were cut, by position; see {@link PartitionableLink#partitionPatterns}
  * @param outage the longest time without a successful write at any member that could still reach the leader
  */
 record NetworkPartitionResult(
-        int members, List<PartitionTestLink> cut, Duration duration, Duration outage, Duration limit) {
+        int members, List<PartitionableLink> cut, Duration duration, Duration outage, Duration limit) {
     static final int LEADER = 1;
     /** The number that stands for the JGroups coordinator, never the Raft leader, in a list of cut links. */
     static final int COORDINATOR = 2;
@@ -36,7 +36,7 @@ record NetworkPartitionResult(
             return "nothing";
         }
         for (int position = 1; position <= members; position++) {
-            if (cut.size() == members - 1 && cut.containsAll(PartitionTestLink.allOf(position, members))) {
+            if (cut.size() == members - 1 && cut.containsAll(PartitionableLink.allOf(position, members))) {
                 return name(position) + " isolated";
             }
         }

@@ -101,7 +101,7 @@ final class PartitionTestCluster implements AutoCloseable {
 
     private final NamespaceTestNetwork network;
     private final Map<Integer, MemberHandle> members = new TreeMap<>();
-    private final List<PartitionTestLink> cut = new ArrayList<>();
+    private final List<PartitionableLink> cut = new ArrayList<>();
 
     /** Starts the members and waits until all of them are voters and are writing. */
     static PartitionTestCluster open(Path directory, int count) throws Exception {
@@ -218,7 +218,7 @@ final class PartitionTestCluster implements AutoCloseable {
     }
 
     /** Cuts the given network links and measures the write outage over the given duration. The links stay cut. */
-    NetworkPartitionResult partition(List<PartitionTestLink> links, Duration duration, Duration limit)
+    NetworkPartitionResult partition(List<PartitionableLink> links, Duration duration, Duration limit)
             throws IOException {
         awaitCondition(() -> leader() != 0);
         Set<Integer> ordering = new LinkedHashSet<>(List.of(leader()));
@@ -228,9 +228,9 @@ final class PartitionTestCluster implements AutoCloseable {
         ordering.addAll(members.keySet());
         List<Integer> numbers = List.copyOf(ordering);
         long from = System.nanoTime();
-        for (PartitionTestLink byPosition : links) {
-            PartitionTestLink link =
-                    PartitionTestLink.between(numbers.get(byPosition.low() - 1), numbers.get(byPosition.high() - 1));
+        for (PartitionableLink byPosition : links) {
+            PartitionableLink link =
+                    PartitionableLink.between(numbers.get(byPosition.low() - 1), numbers.get(byPosition.high() - 1));
             network.cut(link.low(), link.high());
             cut.add(link);
         }
@@ -255,7 +255,7 @@ final class PartitionTestCluster implements AutoCloseable {
         return leader == member
                 || members.keySet().stream()
                         .filter(other -> other != member && (leader == 0 || leader == other))
-                        .anyMatch(other -> !cut.contains(PartitionTestLink.between(member, other)));
+                        .anyMatch(other -> !cut.contains(PartitionableLink.between(member, other)));
     }
 
     /** Restores all links and returns how long it took every member to apply what had been committed by then. */
@@ -265,7 +265,7 @@ final class PartitionTestCluster implements AutoCloseable {
                 .max()
                 .orElseThrow();
         long start = System.nanoTime();
-        for (PartitionTestLink link : cut) {
+        for (PartitionableLink link : cut) {
             network.heal(link.low(), link.high());
         }
         cut.clear();

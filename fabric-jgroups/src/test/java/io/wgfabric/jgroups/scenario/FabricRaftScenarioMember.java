@@ -196,7 +196,7 @@ final class FabricRaftScenarioMember implements RaftScenarioMember {
     /** Installs a snapshot. A scheduled crash may occur between any two of the file operations. */
     private void install(RaftEffects.SnapshotInstall install) throws IOException {
         if (crashAt >= 0) {
-            SnapshotInstallCrashStates interrupted = new SnapshotInstallCrashStates(directory);
+            InterruptedSnapshotFixtures interrupted = new InterruptedSnapshotFixtures(directory);
             wal.install(install.meta(), install.data());
             int states = interrupted.stateCount();
             if (crashAt < states) {

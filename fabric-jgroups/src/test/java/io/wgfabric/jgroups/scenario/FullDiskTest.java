@@ -24,7 +24,7 @@ class FullDiskTest {
 
     @Test
     void snapshotWriteLeavesSpaceForLog(@TempDir Path directory) throws IOException {
-        try (SmallTmpfs disk = SmallTmpfs.mount(directory);
+        try (DiskFullTestMount disk = DiskFullTestMount.mount(directory);
                 WriteAheadLog wal = WriteAheadLog.open(directory, "a")) {
             wal.append(List.of(RaftEntry.noop(1, 1)), 0);
             byte[] large = new byte[300 << 10];

@@ -59,8 +59,8 @@ final class JGroupsRaftScenarioMember implements RaftScenarioMember {
     private final RaftScenarioCluster cluster;
     private final ExtendedUUID address;
     private final FileBasedLog fileLog = new FileBasedLog();
-    private final TestDrivenRaftProtocol raft = new TestDrivenRaftProtocol();
-    private final TestDrivenElectionProtocol election = new TestDrivenElectionProtocol();
+    private final ManuallySteppedRaftProtocol raft = new ManuallySteppedRaftProtocol();
+    private final ManuallySteppedElectionProtocol election = new ManuallySteppedElectionProtocol();
     private final REDIRECT redirect = new REDIRECT();
     private final RecordingStateMachine machine;
     private long viewNumber;

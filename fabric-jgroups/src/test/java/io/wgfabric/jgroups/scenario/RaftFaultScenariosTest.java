@@ -12,12 +12,12 @@ class RaftFaultScenariosTest extends RaftScenarioTestBase {
     @Test
     @Tag("host")
     void s18_partialWriteOnFullDiskIsDiscarded() throws IOException {
-        try (SmallTmpfs disk = SmallTmpfs.mount(cluster.directory("A"))) {
+        try (DiskFullTestMount disk = DiskFullTestMount.mount(cluster.directory("A"))) {
             cluster.bootstrap("A", "B", "C");
             cluster.write("one");
             cluster.write("two");
             disk.fill();
-            cluster.proposeAndDeliver("A", "x".repeat(3 * SmallTmpfs.PAGE_BYTES));
+            cluster.proposeAndDeliver("A", "x".repeat(3 * DiskFullTestMount.PAGE_BYTES));
             disk.free();
             if (cluster.isUp("A")) {
                 cluster.proposeAndDeliver("A", "three");

@@ -53,7 +53,7 @@ class RaftNodeFailureScenariosTest {
     @Tag("host")
     void s18_leaderWithFullDiskHaltsAndRecoversConsistently(@TempDir Path directory) throws Exception {
         RecordingReplica replicaOfB = new RecordingReplica();
-        try (SmallTmpfs disk = SmallTmpfs.mount(directory.resolve("a"));
+        try (DiskFullTestMount disk = DiskFullTestMount.mount(directory.resolve("a"));
                 JGroupsLog b = startMember("b", directory, replicaOfB);
                 JGroupsLog c = startMember("c", directory, new RecordingReplica())) {
             RecordingReplica replicaOfA = new RecordingReplica();
@@ -65,7 +65,8 @@ class RaftNodeFailureScenariosTest {
                 get(a.append("one".getBytes(UTF_8), TIMEOUT));
                 disk.fill();
                 ExecutionException failure = assertThrows(
-                        ExecutionException.class, () -> get(a.append(new byte[3 * SmallTmpfs.PAGE_BYTES], TIMEOUT)));
+                        ExecutionException.class,
+                        () -> get(a.append(new byte[3 * DiskFullTestMount.PAGE_BYTES], TIMEOUT)));
                 ReplicatedLogException cause = assertInstanceOf(ReplicatedLogException.class, failure.getCause());
                 assertSame(Outcome.UNKNOWN, cause.outcome());
                 await().atMost(TIMEOUT).until(() -> replicaOfA.haltCause() != null);

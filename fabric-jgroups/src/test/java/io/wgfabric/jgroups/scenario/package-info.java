@@ -1,7 +1,7 @@
 /**
  * Scripted failure scenarios that expose common Raft bugs. All 21 run against this project's implementation and against
  * upstream jgroups-raft 1.1.4. Upstream runs with its own classes, file log and fsync. {@code -Dfabric.raft=stock} runs
- * the scenarios against upstream, where many fail; {@link io.wgfabric.jgroups.scenario.UpstreamRaftViolationsTest}
+ * the scenarios against upstream, where many fail; {@link io.wgfabric.jgroups.scenario.JGroupsRaftKnownBugsTest}
  * asserts in every build that they do, and how. This project's implementation passes all of them.
  *
  * <p>The prefix "s" marks a scenario, and "t" a further pitfall that no scenario covers. The upstream results are:

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.log.LogMetricsListener;
-import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.RaftLogMetricsListener;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.RaftMessage;
@@ -42,7 +42,7 @@ class LogApplierTest {
     private final CountDownLatch encodeLatch = new CountDownLatch(1);
 
     /** A replica that blocks in apply and in snapshot encoding until the test releases it. */
-    private final Replica blockingReplica = new Replica() {
+    private final ReplicatedStateMachine blockingReplica = new ReplicatedStateMachine() {
         @Override
         public byte[] apply(long index, byte[] command) {
             await(applyLatch);
@@ -158,7 +158,7 @@ class LogApplierTest {
         }
     }
 
-    private record FailureCountingMeter(AtomicInteger failures) implements LogMetricsListener {
+    private record FailureCountingMeter(AtomicInteger failures) implements RaftLogMetricsListener {
         @Override
         public void entriesWritten(int entries, long nanos) {}
 

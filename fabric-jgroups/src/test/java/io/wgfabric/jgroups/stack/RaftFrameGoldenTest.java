@@ -31,8 +31,8 @@ class RaftFrameGoldenTest {
                 "Consensus", new RaftFrame.ConsensusMessage(new RaftMessage.TimeoutNow(5)),
                 "Forward", new RaftFrame.ForwardedProposal(5, 6, 7, bytes),
                 "Refused", new RaftFrame.ProposalRejection(5, 7),
-                "Ask", new RaftFrame.QueryRequest(7, PendingLeaderQuery.Kind.ADD_VOTER, "nü2"),
-                "Ask-read", new RaftFrame.QueryRequest(7, PendingLeaderQuery.Kind.READ, ""),
+                "Ask", new RaftFrame.QueryRequest(7, PendingLeaderRequest.Kind.ADD_VOTER, "nü2"),
+                "Ask-read", new RaftFrame.QueryRequest(7, PendingLeaderRequest.Kind.READ, ""),
                 "Told", new RaftFrame.QueryResponse(7, null, 9),
                 "Told-refusal", new RaftFrame.QueryResponse(7, RejectReason.NOT_READY, 0),
                 "Datagram", new RaftFrame.Datagram(bytes)));
@@ -62,7 +62,7 @@ class RaftFrameGoldenTest {
     void wireCodesAreStable() {
         assertEquals(
                 List.of("READ 1", "ADD_VOTER 2", "REMOVE_VOTER 3"),
-                Arrays.stream(PendingLeaderQuery.Kind.values())
+                Arrays.stream(PendingLeaderRequest.Kind.values())
                         .map(kind -> kind + " " + kind.code())
                         .toList());
         assertEquals(

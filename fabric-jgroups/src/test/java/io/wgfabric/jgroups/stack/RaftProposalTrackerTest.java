@@ -56,7 +56,7 @@ class RaftProposalTrackerTest {
     }
 
     private CompletableFuture<Void> read() {
-        return proposals.query(PendingLeaderQuery.Kind.READ, "", TIMEOUT);
+        return proposals.query(PendingLeaderRequest.Kind.READ, "", TIMEOUT);
     }
 
     private RaftFrame.ForwardedProposal forwardedAt(int index) {
@@ -83,7 +83,7 @@ class RaftProposalTrackerTest {
         RaftProposalTracker restarted = new RaftProposalTracker(
                 "b", ORIGIN << 32, 10, network, mailbox, Runnable::run, System::nanoTime, () -> "no quorum");
         restarted.onLeadershipChanged(new RaftProposalTracker.Leadership(1, "a"));
-        CompletableFuture<Void> read = restarted.query(PendingLeaderQuery.Kind.READ, "", TIMEOUT);
+        CompletableFuture<Void> read = restarted.query(PendingLeaderRequest.Kind.READ, "", TIMEOUT);
         restarted.handleFrame("a", new RaftFrame.QueryResponse(oldRequest.requestId(), null, 0));
         assertFalse(read.isDone());
         assertFalse(lost.isDone());
@@ -220,7 +220,7 @@ class RaftProposalTrackerTest {
         advance(0);
         CompletableFuture<byte[]> command = append();
         CompletableFuture<Void> read = read();
-        CompletableFuture<Void> change = proposals.query(PendingLeaderQuery.Kind.ADD_VOTER, "d", TIMEOUT);
+        CompletableFuture<Void> change = proposals.query(PendingLeaderRequest.Kind.ADD_VOTER, "d", TIMEOUT);
         advance(2999);
         assertFalse(command.isDone() || read.isDone() || change.isDone());
         advance(1);
@@ -255,8 +255,8 @@ class RaftProposalTrackerTest {
         setLeader(3, "a");
         CompletableFuture<byte[]> command = proposals.append(COMMAND, Duration.ofSeconds(8));
         CompletableFuture<Void> change =
-                proposals.query(PendingLeaderQuery.Kind.REMOVE_VOTER, "d", Duration.ofSeconds(8));
-        CompletableFuture<Void> read = proposals.query(PendingLeaderQuery.Kind.READ, "", Duration.ofSeconds(8));
+                proposals.query(PendingLeaderRequest.Kind.REMOVE_VOTER, "d", Duration.ofSeconds(8));
+        CompletableFuture<Void> read = proposals.query(PendingLeaderRequest.Kind.READ, "", Duration.ofSeconds(8));
         setLeader(4, null);
         advance(0);
         advance(7999);
@@ -278,7 +278,7 @@ class RaftProposalTrackerTest {
     }
 
     private static String noLeaderMessage(Set<String> voters, Set<String> connected) {
-        return NoLeaderMessageBuilder.of(new RaftMemberStatus(
+        return NoLeaderErrorFormatter.of(new RaftMemberStatus(
                 "m-a", RaftMemberStatus.Role.FOLLOWER, null, 1, 0, 0, new TreeSet<>(voters), connected));
     }
 
@@ -333,7 +333,7 @@ class RaftProposalTrackerTest {
     void framesRoundTrip() {
         List<RaftFrame> frames = List.of(
                 new RaftFrame.ProposalRejection(1, 2),
-                new RaftFrame.QueryRequest(3, PendingLeaderQuery.Kind.ADD_VOTER, "zoë"),
+                new RaftFrame.QueryRequest(3, PendingLeaderRequest.Kind.ADD_VOTER, "zoë"),
                 new RaftFrame.QueryResponse(4, RejectReason.BUSY, 5),
                 new RaftFrame.QueryResponse(4, null, 5));
         for (RaftFrame frame : frames) {

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.client;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
@@ -42,11 +42,11 @@ import io.wgfabric.core.wire.ApiResponses.SetTimeResponse;
 import io.wgfabric.core.wire.ApiResponses.SignInLink;
 import io.wgfabric.core.wire.ApiResponses.SignInOptions;
 import io.wgfabric.core.wire.CreateOperatorResponse;
-import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
-import io.wgfabric.core.wire.DeviceMessages.AddDeviceResponse;
-import io.wgfabric.core.wire.DeviceMessages.DeviceImportRequest;
-import io.wgfabric.core.wire.DeviceMessages.GatewayList;
-import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.core.wire.DeviceApiMessages.AddDeviceRequest;
+import io.wgfabric.core.wire.DeviceApiMessages.AddDeviceResponse;
+import io.wgfabric.core.wire.DeviceApiMessages.DeviceImportRequest;
+import io.wgfabric.core.wire.DeviceApiMessages.GatewayList;
+import io.wgfabric.core.wire.DeviceApiMessages.SetGatewaysRequest;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.OperatorInfo;
 import io.wgfabric.core.wire.SigningKeyInfo;
@@ -101,12 +101,12 @@ public final class FabricClient {
             .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
 
-    private final Supplier<ControlClient> transport;
+    private final Supplier<ControlPlaneClient> transport;
     private final Consumer<List<String>> managersListener;
     private final Runnable staleListener;
 
     private FabricClient(
-            Supplier<ControlClient> transport, Consumer<List<String>> managersListener, Runnable staleListener) {
+            Supplier<ControlPlaneClient> transport, Consumer<List<String>> managersListener, Runnable staleListener) {
         this.transport = transport;
         this.managersListener = managersListener;
         this.staleListener = staleListener;
@@ -124,7 +124,7 @@ public final class FabricClient {
     }
 
     /** Creates a client on an existing transport. For the CLI; this method is not part of the stable API. */
-    public static FabricClient using(ControlClient transport) {
+    public static FabricClient using(ControlPlaneClient transport) {
         return new FabricClient(() -> transport, managers -> {}, () -> {});
     }
 
@@ -365,12 +365,14 @@ public final class FabricClient {
     }
 
     /** Creates an operator. The secret is generated locally, and the managers receive only its hash. Admins only. */
-    public Response<NewOperator> createOperator(String name, AccessLevel access) {
+    public Response<CreatedOperatorCredential> createOperator(String name, AccessLevel access) {
         OperatorCredential credential = OperatorCredential.generate();
         CreateOperatorRequest request =
                 new CreateOperatorRequest(credential.id(), name, access.text(), credential.hash());
         return call("POST", "/v1/operators", request, JsonNode.class)
-                .select(body -> body, body -> NewOperator.of(decode(body, CreateOperatorResponse.class), credential));
+                .select(
+                        body -> body,
+                        body -> CreatedOperatorCredential.of(decode(body, CreateOperatorResponse.class), credential));
     }
 
     /** Lists the operators, ordered by ID. */
@@ -450,7 +452,7 @@ public final class FabricClient {
     public InputStream openBackup() {
         try {
             return transport.get().openStream("/v1/backup");
-        } catch (ControlException e) {
+        } catch (ControlPlaneException e) {
             throw new FabricClientException(String.valueOf(e.getMessage()), e);
         }
     }
@@ -465,7 +467,7 @@ public final class FabricClient {
     }
 
     private <T> Response<List<T>> list(String path, Class<T> itemType) {
-        ControlClient client = transport.get();
+        ControlPlaneClient client = transport.get();
         ArrayNode items = JsonNodeFactory.instance.arrayNode();
         boolean stale = false;
         String query = "";
@@ -481,16 +483,16 @@ public final class FabricClient {
         }
     }
 
-    private JsonNode send(ControlClient client, String method, String path, @Nullable Object body) {
+    private JsonNode send(ControlPlaneClient client, String method, String path, @Nullable Object body) {
         JsonNode response;
         try {
             String text = client.call(method, path, body, String.class);
             response = text.isEmpty()
                     ? JsonNodeFactory.instance.objectNode()
                     : Json.mapper().readTree(text);
-        } catch (ControlException e) {
+        } catch (ControlPlaneException e) {
             String message =
-                    e.status() == ControlException.UNREACHABLE && e.slug().equals("unreachable")
+                    e.status() == ControlPlaneException.UNREACHABLE && e.slug().equals("unreachable")
                             ? "cannot reach any manager at " + String.join(", ", client.managers())
                                     + "; check that they are running and reachable from this host"
                             : String.valueOf(e.getMessage());

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.client;
 
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.core.wire.ProblemType;
 import tools.jackson.core.JacksonException;
@@ -9,21 +9,21 @@ import tools.jackson.core.JacksonException;
 public final class FabricClientException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    private final ControlException failure;
+    private final ControlPlaneException failure;
 
     /** Creates an exception with the given {@link #status} and {@link #type}, for example in a test. */
     public FabricClientException(int status, String type, String message) {
-        this(message, new ControlException(status, type, message));
+        this(message, new ControlPlaneException(status, type, message));
     }
 
-    FabricClientException(String message, ControlException failure) {
+    FabricClientException(String message, ControlPlaneException failure) {
         super(message, failure);
         this.failure = failure;
     }
 
     static FabricClientException unreadable(JacksonException cause) {
         String message = "cannot parse the manager's response; check whether it runs a newer version";
-        return new FabricClientException(message, new ControlException(200, "unreadable", message, cause));
+        return new FabricClientException(message, new ControlPlaneException(200, "unreadable", message, cause));
     }
 
     /** Returns the HTTP status, or 0 if no manager responded. */

@@ -1,8 +1,8 @@
 package io.wgfabric.manager.client;
 
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
-import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -11,19 +11,19 @@ import java.util.List;
 /** Keeps a client in sync with an operator file, whose ID token, CA and manager addresses can change. Thread-safe. */
 final class OperatorConnection {
     private final Path file;
-    private OperatorFile contents;
-    private ControlClient client;
+    private OperatorCredentialFile contents;
+    private ControlPlaneClient client;
 
     OperatorConnection(Path file) throws IOException {
         this.file = file;
-        contents = OperatorFile.read(file).refreshIfDue(file);
+        contents = OperatorCredentialFile.read(file).refreshIfDue(file);
         client = ManagerApiClientFactory.forOperator(file);
     }
 
     /** Returns the client, reconnecting if the file has changed. */
-    synchronized ControlClient client() {
+    synchronized ControlPlaneClient client() {
         try {
-            OperatorFile current = OperatorFile.read(file).refreshIfDue(file);
+            OperatorCredentialFile current = OperatorCredentialFile.read(file).refreshIfDue(file);
             if (!current.equals(contents)) {
                 client = ManagerApiClientFactory.forOperator(file);
                 contents = current;

@@ -6,7 +6,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
+import io.wgfabric.core.wire.DeviceApiMessages.DeviceConfig;
 import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -13,17 +13,17 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.policy.PolicyVersion;
-import io.wgfabric.api.policy.Selector;
-import io.wgfabric.core.access.FlowEndpoint;
 import io.wgfabric.core.access.PolicyEvaluator;
+import io.wgfabric.core.access.TrafficEndpoint;
 import io.wgfabric.core.wire.ApiResponses.PolicyExplanation;
 import io.wgfabric.core.wire.ApiResponses.PolicyImpact;
 import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionsResponse;
 import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.List;
 import java.util.Objects;
@@ -33,10 +33,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for the access policy. */
-record AccessPolicyResource(RestApiContext context, RestEndpointHelper support) {
+record AccessPolicyResource(RestApiContext context, AsyncResponder support) {
     /** An access policy that allows all traffic, which is equivalent to having no policy. */
-    private static final AccessPolicy ALLOW_ALL =
-            new AccessPolicy(null, List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.ANY), null)), null);
+    private static final AccessPolicy ALLOW_ALL = new AccessPolicy(
+            null, List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.ANY), null)), null);
 
     private static List<PolicyVersion> versions(FabricView view) {
         return view.cluster().map(Cluster::policyVersions).orElse(List.of());
@@ -46,10 +46,10 @@ record AccessPolicyResource(RestApiContext context, RestEndpointHelper support) 
         return view.cluster().flatMap(Cluster::accessPolicy);
     }
 
-    private static List<FlowEndpoint> nodes(FabricView view) {
+    private static List<TrafficEndpoint> nodes(FabricView view) {
         return view.nodes().stream()
                 .filter(Node::isActive)
-                .map(FlowEndpoint::of)
+                .map(TrafficEndpoint::of)
                 .toList();
     }
 
@@ -180,8 +180,8 @@ record AccessPolicyResource(RestApiContext context, RestEndpointHelper support) 
     }
 
     private PolicyExplanation explain(FabricView view, String from, String to, PortRange ports) {
-        FlowEndpoint source = resolveParty(view, from);
-        FlowEndpoint target = resolveParty(view, to);
+        TrafficEndpoint source = resolveParty(view, from);
+        TrafficEndpoint target = resolveParty(view, to);
         AccessPolicy policy = activePolicy(view).orElse(null);
         if (policy == null) {
             return new PolicyExplanation(true, "no access policy is set, so all traffic is allowed", null);
@@ -203,17 +203,17 @@ record AccessPolicyResource(RestApiContext context, RestEndpointHelper support) 
     }
 
     /** Resolves a node name, ID or address to a node, or otherwise to a routed subnet or the internet. */
-    private static FlowEndpoint resolveParty(FabricView view, String text) {
-        if (text.equals(Selector.INTERNET.value())) {
-            return FlowEndpoint.of(Prefix.parse("0.0.0.0/0"));
+    private static TrafficEndpoint resolveParty(FabricView view, String text) {
+        if (text.equals(PolicySelector.INTERNET.value())) {
+            return TrafficEndpoint.of(Prefix.parse("0.0.0.0/0"));
         }
         try {
             Address address = Address.parse(text);
-            return view.node(address).map(FlowEndpoint::of).orElseGet(() -> FlowEndpoint.of(address.toPrefix()));
+            return view.node(address).map(TrafficEndpoint::of).orElseGet(() -> TrafficEndpoint.of(address.toPrefix()));
         } catch (IllegalArgumentException e) {
             return text.indexOf('/') < 0
-                    ? FlowEndpoint.of(NodeResource.find(view, text))
-                    : FlowEndpoint.of(validated(() -> Prefix.parse(text)));
+                    ? TrafficEndpoint.of(NodeResource.find(view, text))
+                    : TrafficEndpoint.of(validated(() -> Prefix.parse(text)));
         }
     }
 

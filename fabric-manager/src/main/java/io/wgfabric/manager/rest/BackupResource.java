@@ -3,7 +3,7 @@ package io.wgfabric.manager.rest;
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.overloaded;
 
 import io.wgfabric.core.state.model.FabricState;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.Semaphore;
 
@@ -13,9 +13,9 @@ final class BackupResource {
     private final Semaphore permit = new Semaphore(1);
 
     private final RestApiContext context;
-    private final RestEndpointHelper support;
+    private final AsyncResponder support;
 
-    BackupResource(RestApiContext context, RestEndpointHelper support) {
+    BackupResource(RestApiContext context, AsyncResponder support) {
         this.context = context;
         this.support = support;
     }

@@ -31,7 +31,7 @@ final class CertificateResource {
         if (caller instanceof ApiCaller.Member member) {
             return member.node();
         }
-        if (caller instanceof ApiCaller.ExpiredMember expired) {
+        if (caller instanceof ApiCaller.ExpiredNode expired) {
             return expired.node();
         }
         throw new IllegalStateException("only cluster members can renew a certificate");

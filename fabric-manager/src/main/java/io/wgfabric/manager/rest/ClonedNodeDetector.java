@@ -23,16 +23,16 @@ final class ClonedNodeDetector {
     /** How long an agent process is considered running after its last heartbeat. */
     private static final long WINDOW_NANOS = Duration.ofSeconds(90).toNanos();
 
-    private final Map<NodeId, SightingHistory> histories = new ConcurrentHashMap<>();
+    private final Map<NodeId, RecentAgentProcesses> histories = new ConcurrentHashMap<>();
     private final LongSupplier ticker;
 
     /** An agent process, with the source address and time of its last heartbeat. */
-    private record AgentSighting(String instanceId, String address, long seenAt) {}
+    private record AgentHeartbeat(String instanceId, String address, long seenAt) {}
 
     /** The last two agent processes seen for a node, and when the earlier one reappeared. */
-    private record SightingHistory(
-            AgentSighting latest,
-            @Nullable AgentSighting previous,
+    private record RecentAgentProcesses(
+            AgentHeartbeat latest,
+            @Nullable AgentHeartbeat previous,
             @Nullable Long conflictAt) {}
 
     private final AtomicLong lastCleanup = new AtomicLong();
@@ -49,9 +49,11 @@ final class ClonedNodeDetector {
     void onHeartbeat(NodeId node, @Nullable String instanceId, String address) {
         if (instanceId != null) {
             boolean alreadyDetected = warningFor(node).isPresent();
-            AgentSighting sighting = new AgentSighting(instanceId, address, ticker.getAsLong());
+            AgentHeartbeat sighting = new AgentHeartbeat(instanceId, address, ticker.getAsLong());
             histories.merge(
-                    node, new SightingHistory(sighting, null, null), (history, initial) -> next(history, sighting));
+                    node,
+                    new RecentAgentProcesses(sighting, null, null),
+                    (history, initial) -> next(history, sighting));
             warningFor(node)
                     .filter(warning -> !alreadyDetected)
                     .ifPresent(warning -> LOGGER.log(Level.WARNING, "Node {0} {1}", node, warning));
@@ -66,22 +68,22 @@ final class ClonedNodeDetector {
         }
     }
 
-    private static SightingHistory next(SightingHistory history, AgentSighting sighting) {
+    private static RecentAgentProcesses next(RecentAgentProcesses history, AgentHeartbeat sighting) {
         if (history.latest().instanceId().equals(sighting.instanceId())) {
-            return new SightingHistory(sighting, history.previous(), history.conflictAt());
+            return new RecentAgentProcesses(sighting, history.previous(), history.conflictAt());
         }
-        AgentSighting previous = history.previous();
+        AgentHeartbeat previous = history.previous();
         boolean alternating = previous != null
                 && previous.instanceId().equals(sighting.instanceId())
                 && sighting.seenAt() - previous.seenAt() < WINDOW_NANOS;
-        return new SightingHistory(
+        return new RecentAgentProcesses(
                 sighting, history.latest(), alternating ? Long.valueOf(sighting.seenAt()) : history.conflictAt());
     }
 
     /** Returns a one-line warning with the remedy if the node appears to be cloned. */
     Optional<String> warningFor(NodeId node) {
-        SightingHistory history = histories.get(node);
-        AgentSighting other = history == null ? null : history.previous();
+        RecentAgentProcesses history = histories.get(node);
+        AgentHeartbeat other = history == null ? null : history.previous();
         Long conflictAt = history == null ? null : history.conflictAt();
         if (history == null || other == null || conflictAt == null || ticker.getAsLong() - conflictAt > WINDOW_NANOS) {
             return Optional.empty();

@@ -5,26 +5,26 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.core.DeviceAdmission;
+import io.wgfabric.core.DeviceRegistrationService;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
-import io.wgfabric.core.wire.DeviceMessages.AddDeviceResponse;
-import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
-import io.wgfabric.core.wire.DeviceMessages.DeviceImportRequest;
-import io.wgfabric.core.wire.DeviceMessages.DeviceJoinRequest;
-import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
-import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.core.wire.DeviceApiMessages.AddDeviceRequest;
+import io.wgfabric.core.wire.DeviceApiMessages.AddDeviceResponse;
+import io.wgfabric.core.wire.DeviceApiMessages.DeviceConfig;
+import io.wgfabric.core.wire.DeviceApiMessages.DeviceImportRequest;
+import io.wgfabric.core.wire.DeviceApiMessages.DeviceJoinRequest;
+import io.wgfabric.core.wire.DeviceApiMessages.GatewayKeys;
+import io.wgfabric.core.wire.DeviceApiMessages.SetGatewaysRequest;
 import io.wgfabric.manager.devices.DeviceConfigWriter;
 import io.wgfabric.manager.devices.QrImage;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.security.SecureRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** REST endpoints for adding devices (WireGuard clients without an agent) and configuring their gateways. */
-record DeviceResource(RestApiContext context, RestEndpointHelper support) {
+record DeviceResource(RestApiContext context, AsyncResponder support) {
 
     void add(RestExchange exchange) {
         AddDeviceRequest body = exchange.parseBody(AddDeviceRequest.class);
@@ -61,7 +61,7 @@ record DeviceResource(RestApiContext context, RestEndpointHelper support) {
     }
 
     void listGateways(RestExchange exchange) {
-        support.respondToRead(exchange, read -> DeviceAdmission.list(read.view()));
+        support.respondToRead(exchange, read -> DeviceRegistrationService.list(read.view()));
     }
 
     void setGateways(RestExchange exchange) {

@@ -13,7 +13,7 @@ import io.wgfabric.core.wire.AddressInfo;
 import io.wgfabric.core.wire.ApiRequests.AddPoolRequest;
 import io.wgfabric.core.wire.ApiRequests.ReserveAddressRequest;
 import io.wgfabric.core.wire.Page;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.List;
 import java.util.Locale;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for address pools, leases and reservations. */
-record IpAddressResource(RestApiContext context, RestEndpointHelper support) {
+record IpAddressResource(RestApiContext context, AsyncResponder support) {
     private static final int MAX_LIMIT = 1_000;
 
     void listPools(RestExchange exchange) {
@@ -42,7 +42,7 @@ record IpAddressResource(RestApiContext context, RestEndpointHelper support) {
         support.respondToRead(exchange, read -> page(read, after, limit));
     }
 
-    private static Page<AddressInfo> page(RestEndpointHelper.ReadResult read, @Nullable Address after, int limit) {
+    private static Page<AddressInfo> page(AsyncResponder.ReadResult read, @Nullable Address after, int limit) {
         FabricView view = read.view();
         List<AddressStatus> uses = view.addresses(after, limit + 1);
         List<AddressInfo> rows =

@@ -15,15 +15,15 @@ import io.wgfabric.api.security.Token;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.manager.devices.QrImage;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /** REST endpoints for join tokens. */
-record JoinTokenResource(RestApiContext context, RestEndpointHelper support) {
+record JoinTokenResource(RestApiContext context, AsyncResponder support) {
 
     void create(RestExchange exchange) {
         Actor actor = exchange.actor();

@@ -10,12 +10,12 @@ import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.core.netmap.PublishedNetmap;
-import io.wgfabric.core.netmap.SpokeNetmapFactory;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
 import io.wgfabric.manager.rest.watch.FairConnectionLimiter;
 import io.wgfabric.manager.rest.watch.NetmapStream;
-import io.wgfabric.manager.rest.watch.NetmapStreamProber;
+import io.wgfabric.manager.rest.watch.NetmapStreamKeepalive;
 import io.wgfabric.manager.rest.watch.NetmapUpdate;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -77,7 +77,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
      * The last message of a netmap stream, which tells a node why it is excluded as of which state version. A node that
      * knows a newer version ignores it.
      */
-    private record GoneMessage(String gone, long epoch, Revision revision) {}
+    private record NodeExcludedMessage(String gone, long epoch, Revision revision) {}
 
     private final RestApiContext context;
     private final Set<NetmapStream> streams = ConcurrentHashMap.newKeySet();
@@ -148,7 +148,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
     /**
      * Records a node's heartbeat and returns whether one of its netmap streams shows that it is alive.
      *
-     * @param idle whether to {@linkplain NetmapStreamProber probe} the node's streams from now on
+     * @param idle whether to {@linkplain NetmapStreamKeepalive probe} the node's streams from now on
      */
     boolean onHeartbeat(NodeId node, boolean idle) {
         boolean alive = false;
@@ -209,7 +209,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
 
     /** Returns the shared netmap update, or a node's own one if it has tunnels only to hubs and managers. */
     private NetmapUpdate updateFor(FabricView view, NetmapStream stream, NetmapUpdate shared) {
-        if (!SpokeNetmapFactory.isSpoke(view, stream.node())) {
+        if (!HubAndSpokeNetmapFactory.isSpoke(view, stream.node())) {
             return shared;
         }
         PublishedNetmap published = context.netmaps()
@@ -286,7 +286,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         StateVersion latestSeen = StateVersion.NONE;
         for (NetmapStream stream : streams) {
             StateVersion seen = stream.position().version();
-            boolean isSpoke = SpokeNetmapFactory.isSpoke(view, stream.node());
+            boolean isSpoke = HubAndSpokeNetmapFactory.isSpoke(view, stream.node());
             if (!isSpoke && latestSeen.isBefore(seen) && !stateVersion.isBefore(seen)) {
                 latestSeen = seen;
             }
@@ -316,7 +316,8 @@ public final class NetmapUpdateSender implements AutoCloseable {
                             + view.removedNode(stream.node())
                                     .map(RemovedNode::cause)
                                     .orElse("no longer a cluster member"));
-            stream.finish(encode(new GoneMessage(reason, view.stateVersion().epoch(), view.revision())));
+            stream.finish(
+                    encode(new NodeExcludedMessage(reason, view.stateVersion().epoch(), view.revision())));
         }
     }
 

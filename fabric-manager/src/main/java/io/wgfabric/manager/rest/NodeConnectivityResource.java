@@ -4,16 +4,16 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.TunnelReport;
-import io.wgfabric.core.wire.ApiResponses.NodePairReports;
+import io.wgfabric.core.wire.ApiResponses.NodeTunnelReports;
 import io.wgfabric.core.wire.ApiResponses.PairInfo;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** REST endpoints that report the tunnels between nodes. The data comes from heartbeats, not from a quorum. */
-record NodeConnectivityResource(RestApiContext context, RestEndpointHelper support) {
+record NodeConnectivityResource(RestApiContext context, AsyncResponder support) {
     /** Maximum number of nodes per page. In a mesh of 1,500 nodes, a full page is 4 MB. */
     static final int MAX_NODES = 100;
 
@@ -29,7 +29,7 @@ record NodeConnectivityResource(RestApiContext context, RestEndpointHelper suppo
     void listForMesh(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
             FabricView view = read.view();
-            Function<Node, NodePairReports> row = node -> new NodePairReports(node.id(), activePairs(view, node));
+            Function<Node, NodeTunnelReports> row = node -> new NodeTunnelReports(node.id(), activePairs(view, node));
             Stream<Node> nodes = view.nodes().stream();
             return exchange.page(MAX_NODES, read, nodes, node -> node.id().text(), row);
         });

@@ -7,13 +7,13 @@ import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.CompletionStage;
 
 /** REST endpoint at which a node joins the cluster. */
-record NodeJoinResource(RestApiContext context, RestEndpointHelper support, AuthFilter auth, ManagerMetrics metrics) {
+record NodeJoinResource(RestApiContext context, AsyncResponder support, AuthFilter auth, ManagerMetrics metrics) {
 
     void join(RestExchange exchange) {
         ApiCaller caller = exchange.caller();

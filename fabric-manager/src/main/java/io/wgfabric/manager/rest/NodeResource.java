@@ -21,7 +21,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.manager.FailoverPlanner;
+import io.wgfabric.core.manager.RouteFailoverPlanner;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.ApiRequests.PublishKeyRequest;
@@ -37,8 +37,8 @@ import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -67,11 +67,11 @@ final class NodeResource {
             EnumSet.of(Token.State.VALID, Token.State.NOT_YET_VALID);
 
     private final RestApiContext context;
-    private final RestEndpointHelper support;
+    private final AsyncResponder support;
     private final NetmapUpdateSender broadcaster;
     private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
 
-    NodeResource(RestApiContext context, RestEndpointHelper support, NetmapUpdateSender broadcaster) {
+    NodeResource(RestApiContext context, AsyncResponder support, NetmapUpdateSender broadcaster) {
         this.broadcaster = broadcaster;
         this.context = context;
         this.support = support;
@@ -134,7 +134,7 @@ final class NodeResource {
         if (exchange.caller() instanceof ApiCaller.Member member) {
             NodeId node = member.node().id();
             Heartbeat heartbeat = exchange.parseBody(Heartbeat.class);
-            duty = new FailoverPlanner(context.fabric().view(), context.presence())
+            duty = new RouteFailoverPlanner(context.fabric().view(), context.presence())
                     .monitoringFor(member.node(), !support.isLeaderless());
             Heartbeat.ForwardingReport carrying = heartbeat.carrying();
             boolean reportTrusted = carrying == null
@@ -149,8 +149,8 @@ final class NodeResource {
                 context.checkDrift(node, heartbeat, true);
             }
             // Subnet routers and gateways receive monitoring assignments only in heartbeat responses.
-            idleGranted =
-                    broadcaster.onHeartbeat(node, idleRequested && !FailoverPlanner.mayNeedMonitoring(member.node()));
+            idleGranted = broadcaster.onHeartbeat(
+                    node, idleRequested && !RouteFailoverPlanner.mayNeedMonitoring(member.node()));
         }
         exchange.sendJson(200, new HeartbeatResponse(observedEndpoint, duty, idleRequested ? idleGranted : null));
     }

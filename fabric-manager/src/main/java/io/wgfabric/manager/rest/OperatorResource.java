@@ -24,7 +24,7 @@ import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.core.wire.ApiResponses.IdentityProviderResponse;
 import io.wgfabric.core.wire.CreateOperatorResponse;
 import io.wgfabric.core.wire.OperatorInfo;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for operator credentials and the identity provider settings. */
-record OperatorResource(RestApiContext context, RestEndpointHelper support) {
+record OperatorResource(RestApiContext context, AsyncResponder support) {
 
     void create(RestExchange exchange) {
         Operator operator = validated(exchange.parseBody(CreateOperatorRequest.class)::operator);

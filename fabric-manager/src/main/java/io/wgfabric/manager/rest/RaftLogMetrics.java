@@ -3,13 +3,13 @@ package io.wgfabric.manager.rest;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
-import io.wgfabric.core.log.LogMetricsListener;
+import io.wgfabric.core.log.RaftLogMetricsListener;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 
 /** Records Prometheus metrics for Raft log latencies, which are dominated by disk I/O. */
-final class RaftLogMetrics implements LogMetricsListener {
+final class RaftLogMetrics implements RaftLogMetricsListener {
     /** The latency histogram buckets. A leader sends a heartbeat every 60 ms, so 100 ms is slow for one write. */
     private static final Duration[] BUCKETS = LongStream.of(1, 5, 20, 100, 500, 2_000)
             .mapToObj(Duration::ofMillis)

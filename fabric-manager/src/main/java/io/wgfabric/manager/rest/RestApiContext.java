@@ -4,13 +4,13 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.core.DeviceAdmission;
-import io.wgfabric.core.NodeAdmission;
+import io.wgfabric.core.DeviceRegistrationService;
+import io.wgfabric.core.NodeJoinService;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.PresharedKeyIssuer;
-import io.wgfabric.core.manager.RejectionAggregator;
+import io.wgfabric.core.manager.RejectedRequestAggregator;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.NetmapDriftDetector;
@@ -23,14 +23,14 @@ import java.time.InstantSource;
 public record RestApiContext(
         ReplicatedFabric fabric,
         ClusterKeyring keyring,
-        NodeAdmission admission,
+        NodeJoinService admission,
         TokenIssuer tokens,
         SealingKeyRotation sealing,
         SigningKeyRotation signing,
         PresharedKeyIssuer preshared,
-        DeviceAdmission devices,
+        DeviceRegistrationService devices,
         NetmapPublisher netmaps,
-        RejectionAggregator refusals,
+        RejectedRequestAggregator refusals,
         NodePresenceTracker presence,
         ObservedPeerEndpoints observedEndpoints,
         NetmapDriftDetector drift,

@@ -28,7 +28,7 @@ import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.core.wire.CertificateResponse;
 import io.wgfabric.core.wire.CreateOperatorResponse;
-import io.wgfabric.core.wire.DeviceMessages;
+import io.wgfabric.core.wire.DeviceApiMessages;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatResponse;
 import io.wgfabric.core.wire.JoinRequest;
@@ -46,7 +46,7 @@ import io.wgfabric.manager.rest.auth.WebUiSessionStore;
 import io.wgfabric.manager.rest.openapi.OpenApiGenerator;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
 import io.wgfabric.manager.rest.routing.ApiRoute;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
@@ -84,7 +84,7 @@ final class RestRouteTable {
             OidcAuthenticator oidc,
             ManagerMetrics metrics,
             NetmapUpdateSender broadcaster) {
-        RestEndpointHelper support = new RestEndpointHelper(context.fabric());
+        AsyncResponder support = new AsyncResponder(context.fabric());
         watches = new NetmapStreamResource(broadcaster, metrics);
         this.metrics = metrics;
         nodes = new NodeResource(context, support, broadcaster);
@@ -230,32 +230,32 @@ final class RestRouteTable {
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
                         .withSummary("Returns the keys of the WireGuard interface on which a"
                                 + " gateway accepts devices (nodes without an agent).")
-                        .returns(DeviceMessages.GatewayKeys.class),
+                        .returns(DeviceApiMessages.GatewayKeys.class),
                 route(POST, "/v1/devices", devices::add, OPERATOR, MANAGER)
                         .withSummary(
                                 "Adds a device (a node without an agent). Its configuration file is returned only once.")
-                        .accepts(DeviceMessages.AddDeviceRequest.class)
-                        .returns(201, DeviceMessages.AddDeviceResponse.class),
+                        .accepts(DeviceApiMessages.AddDeviceRequest.class)
+                        .returns(201, DeviceApiMessages.AddDeviceResponse.class),
                 route(POST, "/v1/devices/join", devices::join, ANYONE)
                         .withSummary("Adds a device using a join token.")
-                        .accepts(DeviceMessages.DeviceJoinRequest.class)
-                        .returns(201, DeviceMessages.AddDeviceResponse.class)
+                        .accepts(DeviceApiMessages.DeviceJoinRequest.class)
+                        .returns(201, DeviceApiMessages.AddDeviceResponse.class)
                         .withoutIdempotencyKey()
                         .failsWith(403, 409),
                 route(POST, "/v1/devices/import", devices::importServer, ADMIN, MANAGER)
                         .withSummary("Imports an existing WireGuard server. The cluster's gateways replace that"
                                 + " server, and its peers become devices (nodes without an agent).")
-                        .accepts(DeviceMessages.DeviceImportRequest.class)
+                        .accepts(DeviceApiMessages.DeviceImportRequest.class)
                         .withoutIdempotencyKey()
-                        .returns(DeviceMessages.GatewayList.class),
+                        .returns(DeviceApiMessages.GatewayList.class),
                 route(GET, "/v1/gateways", devices::listGateways, VIEWER, MANAGER)
                         .withSummary("Returns the gateways to which devices connect, and their endpoint.")
-                        .returns(DeviceMessages.GatewayList.class),
+                        .returns(DeviceApiMessages.GatewayList.class),
                 route(PUT, "/v1/gateways", devices::setGateways, ADMIN, MANAGER)
                         .withSummary("Updates the gateways, their endpoint or their key.")
-                        .accepts(DeviceMessages.SetGatewaysRequest.class)
+                        .accepts(DeviceApiMessages.SetGatewaysRequest.class)
                         .withoutIdempotencyKey()
-                        .returns(DeviceMessages.GatewayList.class),
+                        .returns(DeviceApiMessages.GatewayList.class),
                 route(GET, "/v1/mesh", mesh::show, VIEWER, MANAGER)
                         .withSummary("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),
@@ -263,7 +263,7 @@ final class RestRouteTable {
                         .withSummary("Lists the paths between nodes, ordered by node ID. Each path"
                                 + " is shown as 'NODE SECONDS' (age of the latest handshake), 'NODE"
                                 + " -' (no handshake yet) or 'NODE via NODE' (relayed).")
-                        .returnsPage(ApiResponses.NodePairReports.class, NodeConnectivityResource.MAX_NODES),
+                        .returnsPage(ApiResponses.NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::update, ADMIN)
                         .withSummary("Updates the topology and the automatic key rotation interval.")
                         .accepts(ApiRequests.MeshSettingsRequest.class)

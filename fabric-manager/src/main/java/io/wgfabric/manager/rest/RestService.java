@@ -1,6 +1,6 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.wire.ProblemType;
@@ -158,7 +158,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
             auth.rateLimitWrite(caller);
         }
         if (caller instanceof ApiCaller.ApiUser) {
-            exchange.header(ControlClient.MANAGERS_HEADER, routes.managerApis());
+            exchange.header(ControlPlaneClient.MANAGERS_HEADER, routes.managerApis());
         }
         String callerId = caller.id();
         if (callerId != null) {

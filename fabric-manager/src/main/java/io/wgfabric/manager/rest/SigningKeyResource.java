@@ -8,14 +8,14 @@ import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.wire.ApiRequests.RetireKeyRequest;
 import io.wgfabric.core.wire.SigningKeyInfo;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.Comparator;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /** REST endpoints for the keys that sign join tokens, netmaps and certificates. */
-record SigningKeyResource(RestApiContext context, RestEndpointHelper support) {
+record SigningKeyResource(RestApiContext context, AsyncResponder support) {
 
     void list(RestExchange exchange) {
         support.respondToRead(exchange, read -> {

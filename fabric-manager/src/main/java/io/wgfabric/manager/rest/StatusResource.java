@@ -17,7 +17,7 @@ import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.FeatureLevels;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import io.wgfabric.core.wire.ApiResponses.AuditPage;
 import io.wgfabric.core.wire.ApiResponses.HealthResponse;
 import io.wgfabric.core.wire.ApiResponses.SealingKeyRotationResponse;
@@ -29,7 +29,7 @@ import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
 import io.wgfabric.core.wire.StatusResponse.ManagerRef;
 import io.wgfabric.core.wire.StatusResponse.RaftInfo;
 import io.wgfabric.manager.rest.routing.ApiCaller;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,11 +58,11 @@ final class StatusResource {
     }
 
     private final RestApiContext context;
-    private final RestEndpointHelper support;
+    private final AsyncResponder support;
     private final AtomicBoolean digesting = new AtomicBoolean();
     private volatile @Nullable StateDigest latestDigest;
 
-    StatusResource(RestApiContext context, RestEndpointHelper support) {
+    StatusResource(RestApiContext context, AsyncResponder support) {
         this.context = context;
         this.support = support;
     }
@@ -78,7 +78,7 @@ final class StatusResource {
         return context.fabric().log().status();
     }
 
-    private StatusResponse toResponse(RestEndpointHelper.ReadResult read, boolean exact) {
+    private StatusResponse toResponse(AsyncResponder.ReadResult read, boolean exact) {
         FabricView view = read.view();
         StateDigest digest = exact ? StateDigest.of(view) : digest(view);
         RaftMemberStatus log = logStatus();
@@ -245,8 +245,7 @@ final class StatusResource {
      * Returns the audit entries after the given number, or the latest entries. If the log has been truncated, the
      * oldest retained entry supplies only its hash, so that every returned entry can be verified.
      */
-    private static AuditPage audit(
-            RestEndpointHelper.ReadResult read, List<AuditEntry> entries, long after, int limit) {
+    private static AuditPage audit(AsyncResponder.ReadResult read, List<AuditEntry> entries, long after, int limit) {
         boolean complete = entries.isEmpty() || entries.get(0).number() == 1;
         List<AuditEntry> visible = complete ? entries : entries.subList(1, entries.size());
         long first = visible.isEmpty() ? 1 : visible.get(0).number();
@@ -254,8 +253,9 @@ final class StatusResource {
         int from = (int) Math.max(0, Math.min(visible.size(), startIndex));
         List<AuditEntry> items = visible.subList(from, Math.min(visible.size(), from + limit));
         int previous = from - 1 + (complete ? 0 : 1);
-        Bytes previousHash =
-                previous < 0 ? AuditChain.INITIAL_HASH : entries.get(previous).hash();
+        Bytes previousHash = previous < 0
+                ? AuditLogHashChain.INITIAL_HASH
+                : entries.get(previous).hash();
         long next = items.isEmpty()
                 ? Math.max(after, 0)
                 : items.get(items.size() - 1).number();

@@ -18,8 +18,8 @@ import io.wgfabric.manager.rest.auth.CsrfGuard;
 import io.wgfabric.manager.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore;
 import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.AsyncResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /** REST endpoints for signing in to and out of the web UI, using a credential, a link or the identity provider. */
 record WebUiSessionResource(
         RestApiContext context,
-        RestEndpointHelper support,
+        AsyncResponder support,
         AuthFilter auth,
         WebUiSessionStore sessions,
         OidcAuthenticator oidc) {

@@ -11,7 +11,7 @@ import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.ClusterKeyring;
-import io.wgfabric.core.replica.OfflineReplica;
+import io.wgfabric.core.replica.OfflineStateLoader;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.state.model.FabricState;
@@ -75,7 +75,7 @@ public final class BackupRestorer {
         }
         byte[] key = SealingKeyFile.open(keyFile, passphrase).sealingKey();
         BackupRestorer restorer = new BackupRestorer(header, backup.open(new SecretCipher(key)), key);
-        ClusterKeyring.open(OfflineReplica.viewOf(restorer.state), restorer.sealer);
+        ClusterKeyring.open(OfflineStateLoader.viewOf(restorer.state), restorer.sealer);
         return restorer;
     }
 
@@ -94,7 +94,7 @@ public final class BackupRestorer {
     }
 
     public BackupSummary summary() {
-        FabricView view = OfflineReplica.viewOf(state);
+        FabricView view = OfflineStateLoader.viewOf(state);
         return new BackupSummary(
                 header.cluster(),
                 header.epoch(),
@@ -115,7 +115,7 @@ public final class BackupRestorer {
      * @return the first revision of the new epoch
      */
     public Revision execute(
-            Path dataDirectory, ServerSettings settings, String user, String reason, ServerEnvironment environment)
+            Path dataDirectory, ServerSettings settings, String user, String reason, ManagerDependencies environment)
             throws IOException {
         AdvertisedAddresses baseAddresses = ManagerLauncher.preflight(settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
@@ -124,8 +124,8 @@ public final class BackupRestorer {
         long epoch = header.epoch() + 1;
         try {
             ClusterKeyring keyring =
-                    ClusterKeyring.open(OfflineReplica.viewOf(state), sealer, environment.certificateLifetime());
-            InitialManager manager = InitialManager.prepare(keyring, environment.clock());
+                    ClusterKeyring.open(OfflineStateLoader.viewOf(state), sealer, environment.certificateLifetime());
+            BootstrapManager manager = BootstrapManager.prepare(keyring, environment.clock());
             Path keyPath = directory.sealingKey(settings);
             SealingKeyFile keyFile = SealingKeyFile.create(keyPath, sealingKey, environment.passphrase());
             directory.markKeyFileCreated(keyPath);

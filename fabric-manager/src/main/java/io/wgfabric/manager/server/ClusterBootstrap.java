@@ -14,7 +14,7 @@ import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.state.InternalCommand.RaiseLevel;
 import io.wgfabric.manager.storage.DataDirectory;
-import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -32,17 +32,17 @@ final class ClusterBootstrap {
     private final byte[] sealingKey;
     private final OperatorCredential admin;
     private final BootstrapCluster bootstrap;
-    private final InitialManager manager;
+    private final BootstrapManager manager;
 
     private ClusterBootstrap(
-            byte[] sealingKey, OperatorCredential admin, BootstrapCluster bootstrap, InitialManager manager) {
+            byte[] sealingKey, OperatorCredential admin, BootstrapCluster bootstrap, BootstrapManager manager) {
         this.sealingKey = sealingKey;
         this.admin = admin;
         this.bootstrap = bootstrap;
         this.manager = manager;
     }
 
-    static ClusterBootstrap prepare(List<Prefix> pools, ServerEnvironment environment) {
+    static ClusterBootstrap prepare(List<Prefix> pools, ManagerDependencies environment) {
         InstantSource clock = environment.clock();
         SecureRandom random = new SecureRandom();
         ClusterId cluster = ClusterId.of(random.nextLong());
@@ -54,7 +54,7 @@ final class ClusterBootstrap {
         try (ReplicatedFabric scratch = ReplicatedFabric.open(new InMemoryReplicatedLog(), clock)) {
             BootstrapCommandSubmitter.submit(scratch, ACTOR, "init:bootstrap", bootstrap);
             ClusterKeyring keyring = ClusterKeyring.open(scratch.view(), sealer, environment.certificateLifetime());
-            return new ClusterBootstrap(sealingKey, admin, bootstrap, InitialManager.prepare(keyring, clock));
+            return new ClusterBootstrap(sealingKey, admin, bootstrap, BootstrapManager.prepare(keyring, clock));
         }
     }
 
@@ -74,8 +74,8 @@ final class ClusterBootstrap {
         return manager.credentials();
     }
 
-    OperatorFile operatorFile(String api) {
-        return new OperatorFile(cluster(), List.of(api), bootstrap.caCertificate(), admin.reveal());
+    OperatorCredentialFile operatorFile(String api) {
+        return new OperatorCredentialFile(cluster(), List.of(api), bootstrap.caCertificate(), admin.reveal());
     }
 
     /** Commits the cluster and its first manager to the replicated log, and persists the manager's identity. */

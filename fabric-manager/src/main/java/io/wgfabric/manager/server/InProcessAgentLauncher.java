@@ -1,7 +1,7 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.LeaveClient;
+import io.wgfabric.agent.ClusterLeaveClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.system.NetworkConfigException;
@@ -39,7 +39,7 @@ public final class InProcessAgentLauncher implements AgentLauncher {
 
     /** Deletes the interfaces and reverts the host configuration that the agent created. */
     static void tearDown(IdentityStore node) throws IOException {
-        LeaveClient.tearDown(new NodeStore(node));
+        ClusterLeaveClient.tearDown(new NodeStore(node));
     }
 
     /** Verifies and returns the netmap stored by the agent or by the manager's join, whichever is later. */

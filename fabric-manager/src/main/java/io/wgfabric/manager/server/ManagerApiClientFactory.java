@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.Certificates;
@@ -9,7 +9,7 @@ import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.storage.DataDirectory;
-import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -31,7 +31,7 @@ import tools.jackson.core.JacksonException;
 public final class ManagerApiClientFactory {
     private static final Logger LOGGER = System.getLogger(ManagerApiClientFactory.class.getName());
 
-    public record ClientWithTrust(ControlClient client, ClusterTrustManager trust) {}
+    public record ClientWithTrust(ControlPlaneClient client, ClusterTrustManager trust) {}
 
     private ManagerApiClientFactory() {}
 
@@ -39,12 +39,12 @@ public final class ManagerApiClientFactory {
      * Returns an API client that authenticates with an operator's credential file. If a manager proves that the file's
      * CA has cross-signed a new CA, the file is updated, so that it survives the CA rotation.
      */
-    public static ControlClient forOperator(Path file) throws IOException {
+    public static ControlPlaneClient forOperator(Path file) throws IOException {
         return forOperatorWithTrust(file).client();
     }
 
     public static ClientWithTrust forOperatorWithTrust(Path file) throws IOException {
-        OperatorFile operator = OperatorFile.read(file).refreshIfDue(file);
+        OperatorCredentialFile operator = OperatorCredentialFile.read(file).refreshIfDue(file);
         ClusterTrustManager trust = managerTrust(trustBundleOf(operator), operator.cluster());
         return forOperator(operator, List.of(), trust.withNewCaListener(newCa -> saveCa(operator, newCa, file)));
     }
@@ -52,7 +52,7 @@ public final class ManagerApiClientFactory {
     /** Saves the current manager addresses in an operator's credential file, as the original ones may disappear. */
     public static void updateManagerAddresses(Path file, List<String> managers) {
         try {
-            OperatorFile operator = OperatorFile.read(file);
+            OperatorCredentialFile operator = OperatorCredentialFile.read(file);
             if (!managers.isEmpty() && !Set.copyOf(managers).equals(Set.copyOf(operator.managers()))) {
                 operator.withManagers(managers).write(file);
             }
@@ -61,12 +61,12 @@ public final class ManagerApiClientFactory {
         }
     }
 
-    private static Supplier<TrustBundle> trustBundleOf(OperatorFile operator) {
+    private static Supplier<TrustBundle> trustBundleOf(OperatorCredentialFile operator) {
         TrustBundle trustBundle = TrustBundle.of(Certificates.decode(operator.authority()));
         return () -> trustBundle;
     }
 
-    private static void saveCa(OperatorFile operator, X509Certificate newCa, Path file) {
+    private static void saveCa(OperatorCredentialFile operator, X509Certificate newCa, Path file) {
         try {
             operator.withCa(Certificates.encode(newCa)).write(file);
         } catch (IOException e) {
@@ -80,8 +80,8 @@ public final class ManagerApiClientFactory {
      * Returns an API client that uses the credential in a manager's data directory. That is the operator file if the
      * cluster was bootstrapped there, and otherwise the manager's own certificate.
      */
-    public static ControlClient forDataDirectory(Path dataDirectory) throws IOException {
-        ControlClient client = forDataDirectoryWithTrust(dataDirectory).client();
+    public static ControlPlaneClient forDataDirectory(Path dataDirectory) throws IOException {
+        ControlPlaneClient client = forDataDirectoryWithTrust(dataDirectory).client();
         // The local manager is reachable at its local address even if its advertised address is out of date.
         List<String> managers = new ArrayList<>(client.managers());
         DataDirectory.localAddress(dataDirectory).ifPresent(localAddress -> managers.add(1, localAddress.toString()));
@@ -93,18 +93,18 @@ public final class ManagerApiClientFactory {
     public static final class CachingClientProvider {
         private final Path dataDirectory;
         private List<Object> cacheKey = List.of();
-        private @Nullable ControlClient client;
+        private @Nullable ControlPlaneClient client;
 
         public CachingClientProvider(Path dataDirectory) {
             this.dataDirectory = dataDirectory;
         }
 
         /** Returns a client for one command, reconnecting if the credential or the manager addresses have changed. */
-        public synchronized ControlClient client() throws IOException {
+        public synchronized ControlPlaneClient client() throws IOException {
             Path file = DataDirectory.operatorFile(dataDirectory);
             List<String> addresses = DataDirectory.apiAddresses(dataDirectory);
             Object credential = Files.exists(file)
-                    ? OperatorFile.read(file)
+                    ? OperatorCredentialFile.read(file)
                     : identityStore(dataDirectory).certificate();
             List<Object> currentKey = List.of(addresses, credential);
             if (client == null || !currentKey.equals(cacheKey)) {
@@ -127,7 +127,7 @@ public final class ManagerApiClientFactory {
             List<String> managers = DataDirectory.apiAddresses(dataDirectory);
             IdentityStore node = identityStore(dataDirectory);
             if (Files.exists(file)) {
-                OperatorFile operator = OperatorFile.read(file);
+                OperatorCredentialFile operator = OperatorCredentialFile.read(file);
                 // Prefer the manager's trust bundle, which follows CA rotations even if the operator file is unused.
                 Supplier<TrustBundle> trustBundle = node.hasJoined() ? node::trustedCas : trustBundleOf(operator);
                 return forOperator(operator, managers, managerTrust(trustBundle, operator.cluster()));
@@ -136,7 +136,7 @@ public final class ManagerApiClientFactory {
                 IdentityStore.Identity identity = node.identity();
                 ClusterTrustManager trust = managerTrust(node::trustedCas, identity.cluster());
                 return new ClientWithTrust(
-                        new ControlClient(ManagerCredentials.of(node).sslContext(trust), managers, null), trust);
+                        new ControlPlaneClient(ManagerCredentials.of(node).sslContext(trust), managers, null), trust);
             }
         } catch (AccessDeniedException e) {
             throw new IOException(denied, e);
@@ -152,21 +152,22 @@ public final class ManagerApiClientFactory {
     }
 
     private static ClientWithTrust forOperator(
-            OperatorFile operator, List<String> extraManagers, ClusterTrustManager trust) {
+            OperatorCredentialFile operator, List<String> extraManagers, ClusterTrustManager trust) {
         Set<String> managers = new LinkedHashSet<>(operator.managers());
         managers.addAll(extraManagers);
         return new ClientWithTrust(
-                new ControlClient(TlsContexts.context(trust), List.copyOf(managers), operator.credential()), trust);
+                new ControlPlaneClient(TlsContexts.context(trust), List.copyOf(managers), operator.credential()),
+                trust);
     }
 
     /** Returns an unauthenticated API client that trusts the cluster named in an operator's credential file. */
-    public static ControlClient anonymous(OperatorFile file) {
-        return new ControlClient(
+    public static ControlPlaneClient anonymous(OperatorCredentialFile file) {
+        return new ControlPlaneClient(
                 TlsContexts.context(managerTrust(trustBundleOf(file), file.cluster())), file.managers(), null);
     }
 
     /** Returns an API client for operator credentials that have not been saved to a file yet. */
-    public static ControlClient forOperator(OperatorFile file) {
+    public static ControlPlaneClient forOperator(OperatorCredentialFile file) {
         return forOperator(file, List.of(), managerTrust(trustBundleOf(file), file.cluster()))
                 .client();
     }

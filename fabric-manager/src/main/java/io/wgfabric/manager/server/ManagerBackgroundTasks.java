@@ -11,7 +11,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.manager.LeaderController;
-import io.wgfabric.core.manager.RejectionAggregator;
+import io.wgfabric.core.manager.RejectedRequestAggregator;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.UpdateNode;
@@ -121,7 +121,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     void start() {
         ReplicatedFabric fabric = context.fabric();
         NodePresenceTracker presence = context.presence();
-        RejectionAggregator refusals = context.refusals();
+        RejectedRequestAggregator refusals = context.refusals();
         executor.execute(this::runControlLoop);
         schedule(
                 FLUSH_INTERVAL,

@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
@@ -45,7 +45,7 @@ final class ManagerLauncher {
     private ManagerLauncher() {}
 
     static ManagerServer init(
-            Path dataDirectory, ServerSettings settings, List<Prefix> pools, ServerEnvironment environment)
+            Path dataDirectory, ServerSettings settings, List<Prefix> pools, ManagerDependencies environment)
             throws IOException {
         AdvertisedAddresses baseAddresses = preflight(settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
@@ -81,7 +81,7 @@ final class ManagerLauncher {
             ServerSettings settings,
             String token,
             List<HostPort> managers,
-            ServerEnvironment environment)
+            ManagerDependencies environment)
             throws IOException {
         AdvertisedAddresses baseAddresses = preflight(settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
@@ -99,7 +99,7 @@ final class ManagerLauncher {
             if (sealingKey == null) {
                 String message = "the join response contains no sealing key, which a"
                         + " manager needs to decrypt the cluster secrets";
-                throw new ControlException(403, "untrusted", message);
+                throw new ControlPlaneException(403, "untrusted", message);
             }
             keyFile.replace(sealingKey.toArray());
             Netmap netmap = InProcessAgentLauncher.loadNetmap(directory, environment.clock());
@@ -108,7 +108,7 @@ final class ManagerLauncher {
             // the log.
             directory.saveManagers(new DataDirectory.ManagerAddresses(response.replication(), netmap.managerApis()));
             directory.saveSettings(settings);
-        } catch (ControlException e) {
+        } catch (ControlPlaneException e) {
             // Without a response, the cluster may have admitted this node, so keep the directory for a retry.
             boolean discard = e.hadNoEffect() && !directory.identityStore().hasJoined();
             cleanUp(directory, null, discard);
@@ -123,7 +123,7 @@ final class ManagerLauncher {
 
     /** Joins the sole manager of a new or restored cluster through its own replica, and persists its node files. */
     static void joinInitial(
-            InitialManager manager,
+            BootstrapManager manager,
             ReplicatedFabric fabric,
             Actor actor,
             DataDirectory directory,
@@ -156,7 +156,7 @@ final class ManagerLauncher {
     }
 
     static ManagerServer run(
-            Path dataDirectory, ServerSettings settings, List<HostPort> managers, ServerEnvironment environment)
+            Path dataDirectory, ServerSettings settings, List<HostPort> managers, ManagerDependencies environment)
             throws IOException {
         // Skip the WireGuard ports, which this manager's interfaces may still hold from the previous run.
         PortChecker.checkProcessPorts(settings, environment.frontend());
@@ -193,7 +193,7 @@ final class ManagerLauncher {
     }
 
     /** Fails if a copy of this manager is running, because each would acknowledge Raft entries that the other lacks. */
-    private static void requireNoClone(DataDirectory directory, ServerSettings stored, ServerEnvironment environment)
+    private static void requireNoClone(DataDirectory directory, ServerSettings stored, ManagerDependencies environment)
             throws IOException {
         IdentityStore.Identity identity = directory.identityStore().identity();
         ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
@@ -210,7 +210,7 @@ final class ManagerLauncher {
     }
 
     /** Checks that this machine can satisfy the settings, and returns the addresses that the manager will advertise. */
-    static AdvertisedAddresses preflight(ServerSettings settings, ServerEnvironment environment) throws IOException {
+    static AdvertisedAddresses preflight(ServerSettings settings, ManagerDependencies environment) throws IOException {
         PortChecker.check(settings, environment.frontend());
         if (settings.tunnel()) {
             environment.agentLauncher().check(settings);
@@ -223,7 +223,7 @@ final class ManagerLauncher {
             DataDirectory directory,
             ServerSettings settings,
             AdvertisedAddresses advertised,
-            ServerEnvironment environment,
+            ManagerDependencies environment,
             SealingKeyFile keyFile,
             boolean awaitVoter)
             throws IOException {
@@ -293,7 +293,7 @@ final class ManagerLauncher {
             ManagerCredentials credentials,
             ReplicatedFabric fabric,
             SealingKeyFile keyFile,
-            ServerEnvironment environment)
+            ManagerDependencies environment)
             throws IOException {
         ManagerCertificateRenewer renewer =
                 new ManagerCertificateRenewer(directory.identityStore(), credentials, fabric.clock());

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.crypto.ClusterTrustManager;
@@ -30,14 +30,14 @@ final class ManagerRemovalDetector {
     private static final Logger LOGGER = System.getLogger(ManagerRemovalDetector.class.getName());
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
 
-    private final List<ControlClient> managers;
+    private final List<ControlPlaneClient> managers;
     private final Supplier<StateVersion> localVersion;
     private long lastPollNanos = System.nanoTime();
     private CompletableFuture<@Nullable StateVersion> pendingPoll = CompletableFuture.completedFuture(null);
 
     ManagerRemovalDetector(List<String> apiAddresses, SSLContext tls, Supplier<StateVersion> localVersion) {
         managers = apiAddresses.stream()
-                .map(api -> new ControlClient(tls, List.of(api), null))
+                .map(api -> new ControlPlaneClient(tls, List.of(api), null))
                 .toList();
         this.localVersion = localVersion;
     }
@@ -91,10 +91,10 @@ final class ManagerRemovalDetector {
      * older than the local one are ignored. So are managers without a leader, which may still need this one's vote.
      */
     private @Nullable StateVersion poll() {
-        for (ControlClient manager : managers) {
+        for (ControlPlaneClient manager : managers) {
             try {
                 manager.call("GET", "/v1/status", null, String.class);
-            } catch (ControlException e) {
+            } catch (ControlPlaneException e) {
                 if (e.is(ProblemType.NODE_REMOVED) && !e.asOf().isBefore(localVersion.get()) && isReady(manager)) {
                     return e.asOf();
                 }
@@ -103,11 +103,11 @@ final class ManagerRemovalDetector {
         return null;
     }
 
-    private static boolean isReady(ControlClient manager) {
+    private static boolean isReady(ControlPlaneClient manager) {
         try {
             manager.call("GET", "/readyz", null, String.class);
             return true;
-        } catch (ControlException e) {
+        } catch (ControlPlaneException e) {
             return false;
         }
     }

@@ -1,19 +1,19 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.core.DeviceAdmission;
-import io.wgfabric.core.NodeAdmission;
+import io.wgfabric.core.DeviceRegistrationService;
+import io.wgfabric.core.NodeJoinService;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.PresharedKeyIssuer;
-import io.wgfabric.core.manager.RejectionAggregator;
+import io.wgfabric.core.manager.RejectedRequestAggregator;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.MonotonicClock;
@@ -68,14 +68,14 @@ public final class ManagerServer implements AutoCloseable {
 
     /** Bootstraps a new cluster with this machine as its first manager. A failure leaves no files behind. */
     public static ManagerServer init(
-            Path dataDirectory, ServerSettings settings, List<Prefix> pools, ServerEnvironment environment)
+            Path dataDirectory, ServerSettings settings, List<Prefix> pools, ManagerDependencies environment)
             throws IOException {
         return ManagerLauncher.init(dataDirectory, settings, pools, environment);
     }
 
     /** Joins a cluster through the managers listed in the token. */
     public static ManagerServer join(
-            Path dataDirectory, ServerSettings settings, String token, ServerEnvironment environment)
+            Path dataDirectory, ServerSettings settings, String token, ManagerDependencies environment)
             throws IOException {
         return join(dataDirectory, settings, token, List.of(), environment);
     }
@@ -85,27 +85,27 @@ public final class ManagerServer implements AutoCloseable {
      * a voter.
      *
      * @param managers API addresses to try before those listed in the token
-     * @throws ControlException if the cluster rejects the join, in which case no files are left behind
+     * @throws ControlPlaneException if the cluster rejects the join, in which case no files are left behind
      */
     public static ManagerServer join(
             Path dataDirectory,
             ServerSettings settings,
             String token,
             List<HostPort> managers,
-            ServerEnvironment environment)
+            ManagerDependencies environment)
             throws IOException {
         return ManagerLauncher.join(dataDirectory, settings, token, managers, environment);
     }
 
     /** Restarts an existing manager with the given settings, which are persisted. */
-    public static ManagerServer run(Path dataDirectory, ServerSettings settings, ServerEnvironment environment)
+    public static ManagerServer run(Path dataDirectory, ServerSettings settings, ManagerDependencies environment)
             throws IOException {
         return run(dataDirectory, settings, List.of(), environment);
     }
 
     /** Restarts an existing manager, with extra API addresses of the others. Returns once a quorum is connected. */
     public static ManagerServer run(
-            Path dataDirectory, ServerSettings settings, List<HostPort> managers, ServerEnvironment environment)
+            Path dataDirectory, ServerSettings settings, List<HostPort> managers, ManagerDependencies environment)
             throws IOException {
         return ManagerLauncher.run(dataDirectory, settings, managers, environment);
     }
@@ -150,7 +150,7 @@ public final class ManagerServer implements AutoCloseable {
             AdvertisedAddresses advertised,
             ManagerAddressBook addressBook,
             ReplicatedFabric fabric,
-            ServerEnvironment environment,
+            ManagerDependencies environment,
             SealingKeyFile keyFile,
             ManagerCredentials credentials)
             throws IOException {
@@ -160,19 +160,20 @@ public final class ManagerServer implements AutoCloseable {
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, sealingKeyUpdater::sealerFor, environment.certificateLifetime());
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
-        RejectionAggregator refusals = new RejectionAggregator();
+        RejectedRequestAggregator refusals = new RejectedRequestAggregator();
         NodePresenceTracker presence = new NodePresenceTracker(new MonotonicClock(environment.clock()));
         fabric.onDatagram(presence::onGossip);
         Function<FabricView, Bytes> sealingKey = sealingKeyUpdater::keyFor;
         RestApiContext context = new RestApiContext(
                 fabric,
                 keyring,
-                new NodeAdmission(fabric, keyring, netmaps, refusals, sealingKey, fabric.clock(), presence::isOffline),
+                new NodeJoinService(
+                        fabric, keyring, netmaps, refusals, sealingKey, fabric.clock(), presence::isOffline),
                 new TokenIssuer(fabric, keyring),
                 new SealingKeyRotation(fabric, sealingKey),
                 new SigningKeyRotation(fabric, keyring, sealingKey, fabric.clock()),
                 new PresharedKeyIssuer(fabric, sealingKey),
-                new DeviceAdmission(fabric, keyring, refusals, presence, sealingKey),
+                new DeviceRegistrationService(fabric, keyring, refusals, presence, sealingKey),
                 netmaps,
                 refusals,
                 presence,
@@ -198,7 +199,7 @@ public final class ManagerServer implements AutoCloseable {
             ManagerAddressBook addressBook,
             SealingKeyUpdater sealingKeyUpdater,
             ManagerCredentials credentials,
-            ServerEnvironment environment)
+            ManagerDependencies environment)
             throws IOException {
         RestService service = new RestService(context);
         resources.addFirst(service);

@@ -14,7 +14,7 @@ import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.ClusterTrustManager;
-import io.wgfabric.core.replica.OfflineReplica;
+import io.wgfabric.core.replica.OfflineStateLoader;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.storage.IdentityStore;
@@ -78,13 +78,13 @@ public final class QuorumRecovery implements AutoCloseable {
             boolean inProgress) {}
 
     private final DataDirectory directory;
-    private final ServerEnvironment environment;
+    private final ManagerDependencies environment;
     private final ServerSettings settings;
     private final IdentityStore.Identity identity;
     private final FabricView storedView;
     private final RecoveryPlan plan;
 
-    private QuorumRecovery(DataDirectory directory, ServerEnvironment environment) throws IOException {
+    private QuorumRecovery(DataDirectory directory, ManagerDependencies environment) throws IOException {
         this.directory = directory;
         this.environment = environment;
         settings = directory.settings();
@@ -93,7 +93,7 @@ public final class QuorumRecovery implements AutoCloseable {
             throw new IOException(
                     "the Raft log is missing on this manager; recover on another manager or restore a backup");
         }
-        OfflineReplica replay = new OfflineReplica();
+        OfflineStateLoader replay = new OfflineStateLoader();
         boolean voter;
         try (OfflineRaftLog log = openStoppedLog(directory, identity)) {
             log.replay(replay);
@@ -104,7 +104,7 @@ public final class QuorumRecovery implements AutoCloseable {
     }
 
     /** Reads a stopped manager's state and plans the recovery, without changing anything. */
-    public static QuorumRecovery open(Path dataDirectory, ServerEnvironment environment) throws IOException {
+    public static QuorumRecovery open(Path dataDirectory, ManagerDependencies environment) throws IOException {
         DataDirectory directory = DataDirectory.open(dataDirectory);
         try {
             return new QuorumRecovery(directory, environment);

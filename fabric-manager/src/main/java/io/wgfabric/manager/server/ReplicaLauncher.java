@@ -36,7 +36,7 @@ final class ReplicaLauncher {
             ServerSettings settings,
             DataDirectory directory,
             boolean bootstrap,
-            ServerEnvironment environment)
+            ManagerDependencies environment)
             throws IOException {
         // Certificates are validated with the local clock until it can be compared with the other managers' clocks.
         AtomicReference<InstantSource> clock = new AtomicReference<>(environment.clock());

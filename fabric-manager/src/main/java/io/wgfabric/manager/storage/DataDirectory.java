@@ -295,13 +295,13 @@ public final class DataDirectory implements AutoCloseable {
         if (!Files.exists(file)) {
             return;
         }
-        OperatorFile operator = OperatorFile.read(file);
+        OperatorCredentialFile operator = OperatorCredentialFile.read(file);
         if (!Certificates.decode(operator.authority()).equals(activeCa)) {
             saveOperator(operator.withCa(Certificates.encode(activeCa)));
         }
     }
 
-    public void saveOperator(OperatorFile operator) throws IOException {
+    public void saveOperator(OperatorCredentialFile operator) throws IOException {
         write(OPERATOR, operator);
     }
 

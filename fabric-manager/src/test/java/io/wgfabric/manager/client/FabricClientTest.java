@@ -80,7 +80,7 @@ class FabricClientTest {
 
     @Test
     void reportsProblemTypes() throws IOException {
-        NewOperator created =
+        CreatedOperatorCredential created =
                 client.createOperator("dashboard", AccessLevel.VIEWER).value();
         FabricClient viewer = FabricClient.open(Files.writeString(directory.resolve("viewer.json"), created.file()));
         FabricClientException forbidden = assertThrows(FabricClientException.class, viewer::removePolicy);

@@ -7,7 +7,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -23,7 +23,9 @@ class AccessPolicyResourceTest extends ManagerTestBase {
         TestRestClient admin = manager.operatorClient();
         assertEquals("[]", unfiltered(admin), "no node should be reported while no policy is set");
         manager.submit(new Command.SetPolicy(new AccessPolicy(
-                null, List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.INTERNET), null)), null)));
+                null,
+                List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.INTERNET), null)),
+                null)));
         assertTrue(unfiltered(admin).contains("nft is not installed"), unfiltered(admin));
         assertTrue(manager.operatorClient().send("GET", "/metrics").body().contains("fabric_nodes_unfiltered 1.0"));
         String explanation = admin.send("GET", "/v1/policy/explain?from=web-1&to=web-1&port=tcp/22")

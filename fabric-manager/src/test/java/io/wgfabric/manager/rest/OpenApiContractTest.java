@@ -27,7 +27,7 @@ class OpenApiContractTest extends ManagerTestBase {
 
     @BeforeEach
     void start() throws Exception {
-        ApiCallerFixture.registerManagerKey(manager);
+        ApiAuthorizationFixture.registerManagerKey(manager);
         openApi = OpenApiValidator.of(manager);
     }
 
@@ -75,7 +75,7 @@ class OpenApiContractTest extends ManagerTestBase {
     void pagesAddUpToFullList() throws Exception {
         List<TunnelReport> pairs = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            NodeId node = ApiCallerFixture.newNode(manager);
+            NodeId node = ApiAuthorizationFixture.newNode(manager);
             Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
             manager.context.presence().recordHeartbeat(node, heartbeat);
             pairs.add(TunnelReport.direct(node, null)); // null: the handshake age would change between responses
@@ -133,7 +133,7 @@ class OpenApiContractTest extends ManagerTestBase {
             }
             String otherPath = body == null
                     ? SampleRequests.path(
-                            route, ApiCallerFixture.newNode(manager).text(), manager)
+                            route, ApiAuthorizationFixture.newNode(manager).text(), manager)
                     : path;
             TestResponse other =
                     caller.client().send(method(route), otherPath, SampleRequests.body(route, manager), key);
@@ -168,7 +168,7 @@ class OpenApiContractTest extends ManagerTestBase {
     /** Returns a client that may use the route and a node that it may target. */
     private AuthorizedCaller authorizedCaller(String route) throws Exception {
         if (openApi.isForOperators(route)) {
-            NodeId node = ApiCallerFixture.newNode(manager);
+            NodeId node = ApiAuthorizationFixture.newNode(manager);
             SampleRequests.prepare(route, node, manager);
             return new AuthorizedCaller(manager.operatorClient(), node);
         }

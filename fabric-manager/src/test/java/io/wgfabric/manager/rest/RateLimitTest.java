@@ -18,7 +18,7 @@ import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.manager.RejectionAggregator;
+import io.wgfabric.core.manager.RejectedRequestAggregator;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.manager.rest.auth.AuthFilter;
@@ -112,7 +112,7 @@ class RateLimitTest {
             AuthFilter auth = new AuthFilter(
                     embedded.fabric(),
                     new ClusterTrustManager(() -> trustedCas, cluster, identity -> true, clock),
-                    new RejectionAggregator(),
+                    new RejectedRequestAggregator(),
                     new RateLimiter(() -> 0, 1, 1),
                     new WebUiSessionStore(clock),
                     new OidcAuthenticator(embedded.fabric(), clock),

@@ -263,7 +263,7 @@ class WebSessionTest extends ManagerTestBase {
         for (String route : openApi.routes()) {
             String[] parts = route.split(" ", 2);
             if (!parts[0].equals("GET") && openApi.isForOperators(route)) {
-                NodeId node = ApiCallerFixture.newNode(manager);
+                NodeId node = ApiAuthorizationFixture.newNode(manager);
                 String path = parts[1].replaceAll("\\{[a-z]+}", node.text());
                 assertEquals(
                         ProblemType.CROSS_SITE.slug(), slug(send(parts[0], path, "{}", withCookie(cookie))), route);

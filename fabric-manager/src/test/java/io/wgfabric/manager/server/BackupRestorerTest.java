@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.FabricView;
@@ -17,8 +17,8 @@ import io.wgfabric.core.backup.BackupException;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.replica.OfflineReplica;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.replica.OfflineStateLoader;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.manager.storage.PassphraseProvider;
 import io.wgfabric.manager.storage.SealingKeyFile;
@@ -90,7 +90,7 @@ class BackupRestorerTest extends ClusterTestBase {
         ManagerServer restored = cluster.run("new");
 
         FabricState state = backupState();
-        assertEquals(backupView.digest(), OfflineReplica.viewOf(state).digest());
+        assertEquals(backupView.digest(), OfflineStateLoader.viewOf(state).digest());
         assertEquals(backupView.revision().number() + 2, epochStart.number());
         assertRestoredFrom(state, view(restored));
         assertTrue(
@@ -100,7 +100,7 @@ class BackupRestorerTest extends ClusterTestBase {
         assertEquals(2, latest.epoch());
         assertEquals(List.of("127.0.0.1:" + oldSettings.port()), latest.managerApis());
         assertThrows(CryptoException.class, () -> peer.restarted().acceptNetmap(oldEpochNetmap));
-        ControlException error = assertThrows(ControlException.class, postBackupPeer::awaitNetmap);
+        ControlPlaneException error = assertThrows(ControlPlaneException.class, postBackupPeer::awaitNetmap);
         assertEquals("node-removed", error.slug(), "a node that joined after the backup should be treated as removed");
         assertEquals(2, error.asOf().epoch());
         ManagerServer newManager = cluster.joinManager("m4", restored);
@@ -110,7 +110,7 @@ class BackupRestorerTest extends ClusterTestBase {
 
     /** Asserts that the state equals the backup except for its managers and two audit entries for the restore. */
     private static void assertRestoredFrom(FabricState backup, FabricView restoredView) {
-        FabricView backupView = OfflineReplica.viewOf(backup);
+        FabricView backupView = OfflineStateLoader.viewOf(backup);
         assertEquals(
                 backupView.nodes().stream().filter(node -> !node.isManager()).toList(),
                 restoredView.nodes().stream().filter(node -> !node.isManager()).toList());
@@ -124,8 +124,8 @@ class BackupRestorerTest extends ClusterTestBase {
         assertEquals(
                 List.of("recover-cluster", "join-node"),
                 added.stream().map(AuditEntry::action).toList());
-        assertTrue(AuditChain.verify(backup.audit().lastHash(), added.get(0)));
-        assertTrue(AuditChain.verify(added.get(0).hash(), added.get(1)));
+        assertTrue(AuditLogHashChain.verify(backup.audit().lastHash(), added.get(0)));
+        assertTrue(AuditLogHashChain.verify(added.get(0).hash(), added.get(1)));
         assertTrue(added.get(0).detail().endsWith("data center fire"));
         assertEquals(1, restoredView.nodes().stream().filter(Node::isManager).count());
     }
@@ -140,7 +140,7 @@ class BackupRestorerTest extends ClusterTestBase {
         restore("m9", newSettings);
         cluster.run("m9");
 
-        assertThrows(ControlException.class, peer::fetchNetmap);
+        assertThrows(ControlPlaneException.class, peer::fetchNetmap);
         Netmap netmap = peer.acceptNetmap(peer.awaitNetmap("127.0.0.1:" + newSettings.port()));
 
         assertEquals(2, netmap.epoch());
@@ -166,7 +166,7 @@ class BackupRestorerTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         backup("m1");
         first.close();
-        ServerEnvironment broken = TestCluster.environment(config -> {
+        ManagerDependencies broken = TestCluster.environment(config -> {
             throw new IllegalStateException("simulated log failure");
         });
 

@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.CertificateRenewer;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
@@ -23,7 +23,7 @@ import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.manager.storage.DataDirectory;
-import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
 import io.wgfabric.manager.storage.PassphraseProvider;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -101,7 +101,7 @@ class CaRotationTest extends ClusterTestBase {
     private static void renewCertificate(TestPeer peer) throws IOException {
         peer.syncNetmap();
         NodeStore store = peer.store();
-        ControlClient client = NodeClientFactory.of(store);
+        ControlPlaneClient client = NodeClientFactory.of(store);
         CertificateRenewer renewal = new CertificateRenewer(store, client, InstantSource.system());
         await().atMost(TIMEOUT).until(() -> {
             renewal.renewIfDue();
@@ -147,7 +147,7 @@ class CaRotationTest extends ClusterTestBase {
         TestPeer offlinePeer = TestPeer.join(root.resolve("away"), oldToken);
         TestPeer stalePeer = TestPeer.join(root.resolve("lost"), oldToken);
         Path file = Files.copy(DataDirectory.operatorFile(root.resolve("m1")), root.resolve("operator.json"));
-        StolenCaAttacker attacker = StolenCaAttacker.steal(first, root.resolve("m1"));
+        StolenCaKeyAttacker attacker = StolenCaKeyAttacker.steal(first, root.resolve("m1"));
 
         rotate();
         restart(managers, 2);
@@ -174,9 +174,9 @@ class CaRotationTest extends ClusterTestBase {
             assertTrue(attacker.canAccessApi(
                     manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, overlapBundle));
         }
-        Bytes pinnedCa = OperatorFile.read(file).authority();
+        Bytes pinnedCa = OperatorCredentialFile.read(file).authority();
         var unused = ManagerApiClientFactory.forOperator(file).call("GET", "/v1/nodes", null, String.class);
-        assertNotEquals(pinnedCa, OperatorFile.read(file).authority());
+        assertNotEquals(pinnedCa, OperatorCredentialFile.read(file).authority());
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
         InputStream watchStream = NodeClientFactory.of(stalePeer.store(), List.of(api(managers.get(1))))
                 .openStream("/v1/watch");
@@ -200,13 +200,13 @@ class CaRotationTest extends ClusterTestBase {
             assertFalse(attacker.canAccessApi(manager, finalBundle) || attacker.canReplicate(manager, finalBundle));
             assertFalse(attacker.canAccessApi(
                     manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, finalBundle));
-            ControlClient pinnedToOld = NodeClientFactory.of(stalePeer.store(), List.of(api(manager)));
-            assertThrows(ControlException.class, () -> pinnedToOld.call("GET", "/v1/netmap", null, String.class));
+            ControlPlaneClient pinnedToOld = NodeClientFactory.of(stalePeer.store(), List.of(api(manager)));
+            assertThrows(ControlPlaneException.class, () -> pinnedToOld.call("GET", "/v1/netmap", null, String.class));
         }
         Netmap latest = onlinePeer.syncNetmap();
         assertEquals(8, latest.members().size());
         assertThrows(CryptoException.class, () -> onlinePeer.acceptNetmap(attacker.forgeNetmap(latest)));
-        assertThrows(ControlException.class, () -> TestPeer.join(root.resolve("too-late"), oldToken));
+        assertThrows(ControlPlaneException.class, () -> TestPeer.join(root.resolve("too-late"), oldToken));
         assertFalse(ManagerApiClientFactory.forOperator(file)
                 .call("GET", "/v1/nodes", null, String.class)
                 .isEmpty());

@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.CertificateRenewer;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
@@ -22,7 +22,7 @@ import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.storage.DataDirectory;
-import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +52,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
     @Test
     void managersAndPeersRenewCertificates() throws Exception {
         Duration lifetime = Duration.ofSeconds(40);
-        ServerEnvironment environment = TestCluster.environment().withCertificateLifetime(lifetime);
+        ManagerDependencies environment = TestCluster.environment().withCertificateLifetime(lifetime);
         ManagerServer first = cluster.init("m1", environment);
         ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), environment);
         Path directory = root.resolve("p1");
@@ -64,7 +64,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
         List<X509Certificate> original =
                 directories.stream().map(CredentialLifecycleTest::certificate).toList();
         NodeStore store = new NodeStore(directory);
-        ControlClient client = NodeClientFactory.of(store);
+        ControlPlaneClient client = NodeClientFactory.of(store);
         CertificateRenewer renewal = new CertificateRenewer(store, client, InstantSource.system());
 
         await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(500)).until(() -> {
@@ -81,7 +81,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
         assertFalse(client.call("GET", "/v1/netmap", null, String.class).isEmpty());
         // A new connection to each manager shows that the managers' certificates were renewed too.
         for (ManagerServer server : List.of(first, second)) {
-            ControlClient newClient = NodeClientFactory.of(store, List.of(api(server)));
+            ControlPlaneClient newClient = NodeClientFactory.of(store, List.of(api(server)));
             assertFalse(newClient.call("GET", "/v1/netmap", null, String.class).isEmpty());
         }
         // Restart one manager to force new replication connections.
@@ -93,7 +93,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
 
     @Test
     void peerRenewsCertificateThatExpiredDuringOutage() throws Exception {
-        ServerEnvironment environment = TestCluster.environment().withCertificateLifetime(Duration.ofSeconds(15));
+        ManagerDependencies environment = TestCluster.environment().withCertificateLifetime(Duration.ofSeconds(15));
         ManagerServer manager = cluster.init("m1", environment);
         Path directory = root.resolve("p1");
         TestPeer.join(directory, TestCluster.issueToken(manager, Role.PEER, 1));
@@ -123,8 +123,8 @@ class CredentialLifecycleTest extends ClusterTestBase {
                 .instant()
                 .plus(CertificateAuthority.NODE_CERT_LIFETIME)
                 .plus(Duration.ofHours(1));
-        ServerEnvironment defaults = TestCluster.environment();
-        ServerEnvironment futureEnvironment = new ServerEnvironment(
+        ManagerDependencies defaults = TestCluster.environment();
+        ManagerDependencies futureEnvironment = new ManagerDependencies(
                 TestHttpServerSelector.DEFAULT,
                 defaults.logFactory(),
                 defaults.agentLauncher(),
@@ -160,14 +160,14 @@ class CredentialLifecycleTest extends ClusterTestBase {
         TestPeer peer = TestPeer.join(directory, TestCluster.issueToken(first, Role.PEER, 1));
         NodeId peerId = peer.id();
         await().atMost(TIMEOUT).until(() -> view(second).node(peerId).isPresent());
-        ControlClient client = NodeClientFactory.of(new NodeStore(directory), List.of(api(second)));
+        ControlPlaneClient client = NodeClientFactory.of(new NodeStore(directory), List.of(api(second)));
         try (InputStream stream = client.openStream("/v1/watch")) {
             TestCluster.submit(first, new Command.RemoveNode(peer.id(), "test"));
             String received = new String(stream.readAllBytes(), StandardCharsets.UTF_8);
             assertTrue(received.contains("removed"), "the watch stream should end with a removal notice");
         }
-        ControlException error =
-                assertThrows(ControlException.class, () -> client.call("GET", "/v1/netmap", null, String.class));
+        ControlPlaneException error =
+                assertThrows(ControlPlaneException.class, () -> client.call("GET", "/v1/netmap", null, String.class));
         assertEquals("node-removed", error.slug());
     }
 
@@ -180,30 +180,30 @@ class CredentialLifecycleTest extends ClusterTestBase {
         Operator viewer = new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash());
         TestCluster.submit(first, new Command.CreateOperator(viewer));
         Path file = root.resolve("second.json");
-        OperatorFile adminFile = OperatorFile.read(DataDirectory.operatorFile(root.resolve("m1")));
+        OperatorCredentialFile adminFile = OperatorCredentialFile.read(DataDirectory.operatorFile(root.resolve("m1")));
         for (ManagerServer server : List.of(first, second)) {
-            OperatorFile viewerFile = new OperatorFile(
+            OperatorCredentialFile viewerFile = new OperatorCredentialFile(
                     adminFile.cluster(), List.of(api(server)), adminFile.authority(), credential.reveal());
             AtomicFiles.write(file, Json.mapper().writeValueAsBytes(viewerFile));
-            ControlClient client = ManagerApiClientFactory.forOperator(file);
+            ControlPlaneClient client = ManagerApiClientFactory.forOperator(file);
             await().atMost(TIMEOUT)
-                    .ignoreException(ControlException.class)
+                    .ignoreException(ControlPlaneException.class)
                     .until(() -> !client.call("GET", "/v1/tokens", null, String.class)
                             .isEmpty());
             if (server == second) {
                 TestCluster.submit(first, new Command.RevokeOperator(credential.id()));
-                ControlException error =
+                ControlPlaneException error =
                         await().atMost(TIMEOUT).until(() -> listTokensError(client), e -> e.status() == 401);
                 assertTrue(String.valueOf(error.getMessage()).contains("revoked"), error.getMessage());
             }
         }
     }
 
-    private static ControlException listTokensError(ControlClient client) {
+    private static ControlPlaneException listTokensError(ControlPlaneClient client) {
         try {
             client.call("GET", "/v1/tokens", null, String.class);
-            return new ControlException(200, "ok", "");
-        } catch (ControlException e) {
+            return new ControlPlaneException(200, "ok", "");
+        } catch (ControlPlaneException e) {
             return e;
         }
     }

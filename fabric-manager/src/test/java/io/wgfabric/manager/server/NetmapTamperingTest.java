@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
@@ -69,7 +69,7 @@ class NetmapTamperingTest {
 
     private CompromisedManagerProxy proxy;
 
-    private ControlClient operator;
+    private ControlPlaneClient operator;
 
     private NodeStore node;
 
@@ -83,22 +83,22 @@ class NetmapTamperingTest {
         private final AtomicInteger reads = new AtomicInteger();
 
         @Override
-        public ActualNetwork read() {
+        public ObservedWireGuardState read() {
             reads.incrementAndGet();
-            return new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
+            return new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent());
         }
 
         @Override
-        public void apply(List<NetworkChange> changes) {
+        public void apply(List<WireGuardChange> changes) {
             Set<String> peers = new TreeSet<>();
-            for (NetworkChange change : changes) {
-                if (change instanceof NetworkChange.SetPrivateKey fullConfig) {
+            for (WireGuardChange change : changes) {
+                if (change instanceof WireGuardChange.SetPrivateKey fullConfig) {
                     // Record addresses separately: a peer without a session moves to a relay after 5 s.
                     fullConfig.peers().forEach(peer -> {
                         peers.add(peer.key() + " " + peer.endpoint());
                         peer.allowedIps().forEach(prefix -> peers.add(prefix.toString()));
                     });
-                } else if (change instanceof NetworkChange.PeerChange) {
+                } else if (change instanceof WireGuardChange.PeerChange) {
                     peers.add(change.toString());
                 }
             }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -45,7 +45,7 @@ class NodePresenceTest extends ClusterTestBase {
     /** Returns the peer's status as reported by one manager. */
     private JsonNode peerRow(String manager, ManagerServer server) throws IOException {
         NodeStore store = new NodeStore(DataDirectory.nodeDirectory(cluster.dataDirectory(manager)));
-        ControlClient client = NodeClientFactory.of(store, List.of(api(server)));
+        ControlPlaneClient client = NodeClientFactory.of(store, List.of(api(server)));
         return client.call("GET", "/v1/nodes/" + peer.id(), null, JsonNode.class);
     }
 
@@ -60,7 +60,7 @@ class NodePresenceTest extends ClusterTestBase {
     }
 
     private void sendHeartbeat(ManagerServer server) throws IOException {
-        ControlClient client = NodeClientFactory.of(new NodeStore(root.resolve("peer")), List.of(api(server)));
+        ControlPlaneClient client = NodeClientFactory.of(new NodeStore(root.resolve("peer")), List.of(api(server)));
         Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
         client.call("POST", "/v1/heartbeat", heartbeat, Void.class);
     }

@@ -9,7 +9,7 @@ import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.manager.storage.DataDirectory;
-import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -61,7 +61,8 @@ class SecretsOnDiskTest extends ClusterTestBase {
                 .sealedSecrets()
                 .forEach((name, ciphertext) -> scanner.registerClusterSecret(name, sealer.unseal(name, ciphertext)));
         assertTrue(scanner.names().containsAll(List.of("authority-key", "token-key", "config-key", "preshared-key-1")));
-        OperatorFile operator = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")));
+        OperatorCredentialFile operator =
+                OperatorCredentialFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")));
         scanner.registerCredential("operator", operator.credential());
     }
 

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.crypto.CryptoException;
@@ -24,11 +24,11 @@ import org.junit.jupiter.api.Test;
 class SigningKeyRolloverTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private static void rotate(ControlClient admin, SigningKeyType key) {
+    private static void rotate(ControlPlaneClient admin, SigningKeyType key) {
         var unused = admin.call("POST", "/v1/signing-keys/" + key.text() + "/rotate", null, String.class);
     }
 
-    private static void retire(ControlClient admin, SigningKeyType key) {
+    private static void retire(ControlPlaneClient admin, SigningKeyType key) {
         var unused =
                 admin.call("POST", "/v1/signing-keys/" + key.text() + "/retire", Map.of("generation", 1), String.class);
     }
@@ -43,7 +43,7 @@ class SigningKeyRolloverTest extends ClusterTestBase {
     void oldTokensStayValidUntilKeyIsRetired() throws Exception {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
-        ControlClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
+        ControlPlaneClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
         String oldToken = TestCluster.issueToken(first, Role.PEER, 0);
         rotate(admin, SigningKeyType.TOKEN);
         TestPeer.join(root.resolve("known"), oldToken);
@@ -54,8 +54,8 @@ class SigningKeyRolloverTest extends ClusterTestBase {
         TestPeer.join(root.resolve("new"), newToken);
 
         retire(admin, SigningKeyType.TOKEN);
-        ControlException error =
-                assertThrows(ControlException.class, () -> TestPeer.join(root.resolve("late"), oldToken));
+        ControlPlaneException error =
+                assertThrows(ControlPlaneException.class, () -> TestPeer.join(root.resolve("late"), oldToken));
         // Either manager may respond. One that still trusts the key reports the token as revoked.
         assertTrue(List.of("token-malformed", "token-revoked").contains(error.slug()), error.slug());
         TestPeer.join(root.resolve("last"), newToken);
@@ -68,7 +68,7 @@ class SigningKeyRolloverTest extends ClusterTestBase {
         TestPeer offlinePeer = cluster.joinPeer("away", first);
         String oldSignedNetmap = onlinePeer.awaitNetmap();
         Netmap oldNetmap = onlinePeer.acceptNetmap(oldSignedNetmap);
-        ControlClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
+        ControlPlaneClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
 
         rotate(admin, SigningKeyType.CONFIG);
         awaitActive(List.of(first), SigningKeyType.CONFIG, 2);
@@ -84,7 +84,7 @@ class SigningKeyRolloverTest extends ClusterTestBase {
     @Test
     void restartedManagerSignsWithNewKeys() throws Exception {
         ManagerServer first = cluster.init("m1");
-        ControlClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
+        ControlPlaneClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
         rotate(admin, SigningKeyType.TOKEN);
         rotate(admin, SigningKeyType.CONFIG);
         awaitActive(List.of(first), SigningKeyType.TOKEN, 2);

@@ -1,9 +1,9 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class FaultInjectingLog implements ReplicatedLog {
     private final ReplicatedLog delegate;
     private volatile UnaryOperator<RaftMemberStatus> statusOverride = UnaryOperator.identity();
-    private volatile @Nullable Replica replica;
+    private volatile @Nullable ReplicatedStateMachine replica;
     private volatile @Nullable ReplicatedLogException failure;
     private final AtomicInteger rejectionCount = new AtomicInteger();
 
@@ -75,7 +75,7 @@ public final class FaultInjectingLog implements ReplicatedLog {
 
     /** Notifies the replica that the log has halted. */
     public void halt(Throwable cause) {
-        Replica current = replica;
+        ReplicatedStateMachine current = replica;
         if (current == null) {
             throw new IllegalStateException("log has not been started");
         }
@@ -83,7 +83,7 @@ public final class FaultInjectingLog implements ReplicatedLog {
     }
 
     @Override
-    public void start(Replica newReplica) {
+    public void start(ReplicatedStateMachine newReplica) {
         replica = newReplica;
         delegate.start(newReplica);
     }

@@ -15,11 +15,11 @@ import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.core.DeviceAdmission;
+import io.wgfabric.core.DeviceRegistrationService;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.core.wire.DeviceApiMessages.SetGatewaysRequest;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.io.InputStream;
@@ -108,7 +108,7 @@ final class SampleRequests {
     private static void makeGateway(NodeId node, TestManager manager) {
         List<String> gateways = List.of(node.text(), manager.context.self().text());
         SetGatewaysRequest request = new SetGatewaysRequest(gateways, null, null, null);
-        DeviceAdmission devices = manager.context.devices();
+        DeviceRegistrationService devices = manager.context.devices();
         devices.setGateways(Actor.system("test"), TestCluster.newRequestId(), request)
                 .toCompletableFuture()
                 .join();
@@ -188,7 +188,8 @@ final class SampleRequests {
             return path + "?from=10.9.9.9&to=internet&port=icmp";
         }
         if (path.endsWith("/approve")) {
-            return path.replace("{id}", ApiCallerFixture.newPendingNode(manager).text());
+            return path.replace(
+                    "{id}", ApiAuthorizationFixture.newPendingNode(manager).text());
         }
         if (path.startsWith("/v1/tokens/{id}")) {
             return path.replace(

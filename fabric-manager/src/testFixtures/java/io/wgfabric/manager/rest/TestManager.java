@@ -20,8 +20,8 @@ import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
-import io.wgfabric.core.DeviceAdmission;
-import io.wgfabric.core.NodeAdmission;
+import io.wgfabric.core.DeviceRegistrationService;
+import io.wgfabric.core.NodeJoinService;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -38,7 +38,7 @@ import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.PresharedKeyIssuer;
-import io.wgfabric.core.manager.RejectionAggregator;
+import io.wgfabric.core.manager.RejectedRequestAggregator;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.netmap.NetmapVerifier;
@@ -104,18 +104,18 @@ final class TestManager implements AutoCloseable {
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
-        RejectionAggregator rejections = new RejectionAggregator();
+        RejectedRequestAggregator rejections = new RejectedRequestAggregator();
         NodePresenceTracker presence = new NodePresenceTracker(clock);
         context = new RestApiContext(
                 fabric,
                 keyring,
-                new NodeAdmission(
+                new NodeJoinService(
                         fabric, keyring, netmaps, rejections, view -> Bytes.of(sealingKey), clock, presence::isOffline),
                 new TokenIssuer(fabric, keyring),
                 new SealingKeyRotation(fabric, view -> Bytes.of(sealingKey)),
                 new SigningKeyRotation(fabric, keyring, view -> Bytes.of(sealingKey), clock),
                 new PresharedKeyIssuer(fabric, view -> Bytes.of(sealingKey)),
-                new DeviceAdmission(fabric, keyring, rejections, presence, view -> Bytes.of(sealingKey)),
+                new DeviceRegistrationService(fabric, keyring, rejections, presence, view -> Bytes.of(sealingKey)),
                 netmaps,
                 rejections,
                 presence,

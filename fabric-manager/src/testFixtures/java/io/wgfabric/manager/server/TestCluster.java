@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
@@ -79,17 +79,17 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    static ServerEnvironment environment() {
+    static ManagerDependencies environment() {
         return environment(ReplicatedLogFactory::jgroups);
     }
 
-    static ServerEnvironment environment(ReplicatedLogFactory logFactory) {
+    static ManagerDependencies environment(ReplicatedLogFactory logFactory) {
         return environment(logFactory, InstantSource.system());
     }
 
-    private static ServerEnvironment environment(ReplicatedLogFactory logFactory, InstantSource clock) {
+    private static ManagerDependencies environment(ReplicatedLogFactory logFactory, InstantSource clock) {
         // With a one-hour lifetime, certificates are renewed within a second of a CA change instead of half a minute.
-        return new ServerEnvironment(
+        return new ManagerDependencies(
                         TestHttpServerSelector.DEFAULT, logFactory, new FailingAgentLauncher(), clock, line -> {})
                 .withCertificateLifetime(Duration.ofHours(1));
     }
@@ -135,7 +135,7 @@ public final class TestCluster implements AutoCloseable {
         return init(name, environment(ReplicatedLogFactory::jgroups, clock));
     }
 
-    ManagerServer init(String name, ServerEnvironment environment) throws IOException {
+    ManagerServer init(String name, ManagerDependencies environment) throws IOException {
         return track(ManagerServer.init(dataDirectory(name), settings(name), pools(), environment));
     }
 
@@ -143,7 +143,7 @@ public final class TestCluster implements AutoCloseable {
         return join(name, token, environment());
     }
 
-    ManagerServer join(String name, String token, ServerEnvironment environment) throws IOException {
+    ManagerServer join(String name, String token, ManagerDependencies environment) throws IOException {
         return track(ManagerServer.join(dataDirectory(name), settings(name), token, environment));
     }
 
@@ -164,7 +164,7 @@ public final class TestCluster implements AutoCloseable {
                         token, Role.PEER, new NodeName(name), null, freePort(), freePort(), "127.0.0.1", null));
     }
 
-    ControlClient operatorClient(String manager) throws IOException {
+    ControlPlaneClient operatorClient(String manager) throws IOException {
         return ManagerApiClientFactory.forDataDirectory(dataDirectory(manager));
     }
 
@@ -177,7 +177,7 @@ public final class TestCluster implements AutoCloseable {
         return run(name, environment());
     }
 
-    ManagerServer run(String name, ServerEnvironment environment) throws IOException {
+    ManagerServer run(String name, ManagerDependencies environment) throws IOException {
         return track(ManagerServer.run(dataDirectory(name), ManagerServer.settings(dataDirectory(name)), environment));
     }
 

@@ -26,13 +26,13 @@ public final class TestHttpServerSelector {
                     .getField("FRONTEND")
                     .get(null);
         } catch (ClassNotFoundException e) {
-            return new JdkFrontend();
+            return new JdkManagerHttpServer();
         } catch (ReflectiveOperationException e) {
             throw new LinkageError("cannot access the frontend of the standalone server", e);
         }
     }
 
-    private static final class JdkFrontend implements ManagerHttpServer {
+    private static final class JdkManagerHttpServer implements ManagerHttpServer {
         static {
             // The server writes headers and body separately, so Nagle's algorithm would delay every response.
             System.setProperty("sun.net.httpserver.nodelay", "true");

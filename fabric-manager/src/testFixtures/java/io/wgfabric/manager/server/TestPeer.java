@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.VerifiedNetmapStore;
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.crypto.SecretCipher;
@@ -92,26 +92,26 @@ final class TestPeer {
         return withRetry(NodeClientFactory.of(store, List.of(api)));
     }
 
-    private static String fetchNetmap(ControlClient client) {
+    private static String fetchNetmap(ControlPlaneClient client) {
         return client.call("GET", "/v1/netmap", null, String.class);
     }
 
     /** Sends a request, retrying with the same request ID until a manager responds. */
     static <T> T withRetry(
-            ControlClient client, String method, String path, @Nullable Object body, Class<T> responseType) {
+            ControlPlaneClient client, String method, String path, @Nullable Object body, Class<T> responseType) {
         String requestId = UUID.randomUUID().toString();
         return withRetry(() -> client.call(method, path, body, responseType, requestId));
     }
 
     static <T> T withRetry(Callable<T> call) {
         return await().atMost(Duration.ofMinutes(2))
-                .ignoreExceptionsMatching(e -> e instanceof ControlException error && !error.isRejection())
+                .ignoreExceptionsMatching(e -> e instanceof ControlPlaneException error && !error.isRejection())
                 .until(call, Objects::nonNull);
     }
 
-    private static String withRetry(ControlClient client) {
+    private static String withRetry(ControlPlaneClient client) {
         return await().atMost(Duration.ofSeconds(60))
-                .ignoreExceptionsMatching(e -> e instanceof ControlException error && !error.isRejection())
+                .ignoreExceptionsMatching(e -> e instanceof ControlPlaneException error && !error.isRejection())
                 .until(() -> fetchNetmap(client), text -> !text.isEmpty());
     }
 

@@ -45,7 +45,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
     private final FairConnectionLimiter<ClientConnection> authenticated;
 
     /** The memory held by responses that clients have not read yet, in KiB. */
-    private final PerSourceQuota responseBuffers = new PerSourceQuota(
+    private final PerIpQuota responseBuffers = new PerIpQuota(
             ConnectionLimits.MAX_UNREAD_KIB, ConnectionLimits.MAX_UNREAD_KIB / ConnectionLimits.SOURCE_SHARE_DIVISOR);
 
     ConnectionLimitEnforcer(Handler next, ConnectionLimits limits, RestService service) {

@@ -35,7 +35,7 @@ final class JettyHandler extends Handler.Wrapper {
     private final String prefix;
     private final RequestHandler handler;
     private final Duration bodyTimeout;
-    private final PerSourceQuota bodyBuffers;
+    private final PerIpQuota bodyBuffers;
     private final Function<ProblemDetails, RestResponse> errorRenderer;
 
     JettyHandler(
@@ -47,7 +47,7 @@ final class JettyHandler extends Handler.Wrapper {
         this.handler = handler;
         this.errorRenderer = errorRenderer;
         bodyTimeout = limits.body();
-        bodyBuffers = new PerSourceQuota(limits.bodyKib(), limits.bodyKib() / ConnectionLimits.SOURCE_SHARE_DIVISOR);
+        bodyBuffers = new PerIpQuota(limits.bodyKib(), limits.bodyKib() / ConnectionLimits.SOURCE_SHARE_DIVISOR);
     }
 
     @Override

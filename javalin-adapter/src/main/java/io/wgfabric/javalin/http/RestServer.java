@@ -82,7 +82,7 @@ public final class RestServer implements AutoCloseable {
                 http.setRequestHeaderSize(RestRequest.MAX_HEADER_BYTES);
             });
             config.jetty.modifyServer(server -> {
-                server.setErrorHandler(new ProblemErrorHandler(service));
+                server.setErrorHandler(new ProblemDetailsErrorHandler(service));
                 server.setHandler(guard);
             });
             config.jetty.addConnector((server, http) -> {

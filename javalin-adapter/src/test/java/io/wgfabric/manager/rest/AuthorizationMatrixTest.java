@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.rest.ApiCallerFixture.CallResult;
+import io.wgfabric.manager.rest.ApiAuthorizationFixture.CallResult;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -27,13 +27,13 @@ class AuthorizationMatrixTest {
     private static final List<String> CALLER_KINDS =
             Arrays.stream(cells(TABLE.get(0)).split(" +")).skip(1).toList();
 
-    private static ApiCallerFixture callers;
+    private static ApiAuthorizationFixture callers;
 
     private static OpenApiValidator openApi;
 
     @BeforeAll
     static void start() throws Exception {
-        callers = new ApiCallerFixture();
+        callers = new ApiAuthorizationFixture();
         openApi = OpenApiValidator.of(callers.admin());
     }
 
@@ -112,7 +112,7 @@ class AuthorizationMatrixTest {
                 String slug = expectedSlug(route, entry.getKey(), result.status());
                 assertEquals(slug, result.response().slug(), label);
             }
-            if (!result.response().equals(ApiCallerFixture.STREAM_OPENED)) {
+            if (!result.response().equals(ApiAuthorizationFixture.STREAM_OPENED)) {
                 assertEquals(List.of(), openApi.validate(route, result.response()), label);
             }
             anySucceeded |= result.status() < 300 && responses.has(String.valueOf(result.status()));

@@ -60,17 +60,17 @@ class NetmapStreamResourceTest {
     }
 
     /** Reads a netmap update stream and tracks the resulting netmap. */
-    private final class WatchReader implements AutoCloseable {
+    private final class NetmapStreamReader implements AutoCloseable {
         private final BufferedReader reader;
         private @Nullable VerifiedNetmap current;
         private int deltas;
         private long bytes;
 
-        WatchReader(TestRestClient client) throws Exception {
+        NetmapStreamReader(TestRestClient client) throws Exception {
             this(client, "");
         }
 
-        WatchReader(TestRestClient client, String query) throws Exception {
+        NetmapStreamReader(TestRestClient client, String query) throws Exception {
             InputStream stream = client.openStream("/v1/watch" + query);
             reader = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
         }
@@ -153,7 +153,7 @@ class NetmapStreamResourceTest {
     @Test
     void sendsCurrentNetmapThenUpdates() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
-        try (WatchReader watch = new WatchReader(manager.clientFor(peer))) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
             assertTrue(watch.nextNetmap().member(peer.id()).isPresent());
 
             NodeId late = manager.join("late").id();
@@ -167,7 +167,7 @@ class NetmapStreamResourceTest {
         TestManager.JoinedNode spoke = manager.join("spoke");
         TestManager.JoinedNode other = manager.join("other");
         assertStatus(200, manager.operatorClient().send("PUT", "/v1/mesh", Map.of("topology", "hub")));
-        try (WatchReader watch = new WatchReader(manager.clientFor(spoke))) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(spoke))) {
             Netmap first = watch.nextNetmap();
             assertTrue(first.member(spoke.id()).isPresent());
             assertTrue(first.member(other.id()).isEmpty());
@@ -188,7 +188,7 @@ class NetmapStreamResourceTest {
         TestManager.JoinedNode peer = manager.join("watching");
         manager.join("other");
         manager.join("third");
-        try (WatchReader watch = new WatchReader(manager.clientFor(peer), resumeQuery(peer))) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer), resumeQuery(peer))) {
             watch.current = manager.netmapVerifier()
                     .verify(Objects.requireNonNull(peer.joinResponse().signedNetmap()), 1);
 
@@ -214,7 +214,7 @@ class NetmapStreamResourceTest {
     @Test
     void upToDateClientReceivesOnlyPings() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
-        try (WatchReader watch = new WatchReader(manager.clientFor(peer), resumeQuery(peer))) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer), resumeQuery(peer))) {
             assertTrue(watch.next().has("ping"));
         }
     }
@@ -225,7 +225,7 @@ class NetmapStreamResourceTest {
         // Advance the revision without changing the netmap, so that the node is ahead of the signed netmap.
         manager.issueToken(Role.PEER, 1);
         long seen = revision();
-        try (WatchReader watch = new WatchReader(manager.clientFor(peer), "?epoch=1&revision=" + seen)) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer), "?epoch=1&revision=" + seen)) {
             assertEquals(seen, watch.nextNetmap().revision().number());
             assertEquals(0, watch.deltas);
         }
@@ -235,7 +235,7 @@ class NetmapStreamResourceTest {
     void clientAheadOfManagerReceivesNoOlderNetmap() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
         long ahead = revision() + 2;
-        try (WatchReader watch = new WatchReader(manager.clientFor(peer), "?epoch=1&revision=" + ahead)) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer), "?epoch=1&revision=" + ahead)) {
             assertTrue(watch.next().has("ping"));
             manager.issueToken(Role.PEER, 1);
             manager.join("late");
@@ -267,20 +267,20 @@ class NetmapStreamResourceTest {
         while (clients.size() * NetmapUpdateSender.MAX_STREAMS_PER_NODE < 100) {
             clients.add(manager.clientFor(manager.join("also" + clients.size())));
         }
-        List<WatchReader> watches = new ArrayList<>();
+        List<NetmapStreamReader> watches = new ArrayList<>();
         try {
             for (TestRestClient client : clients) {
                 for (int i = 0; i < NetmapUpdateSender.MAX_STREAMS_PER_NODE; i++) {
-                    watches.add(new WatchReader(client));
+                    watches.add(new NetmapStreamReader(client));
                 }
             }
-            for (WatchReader watch : watches) {
+            for (NetmapStreamReader watch : watches) {
                 watch.nextNetmap();
             }
             long before = manager.context.keyring().signer().signatureCount();
             long bytes = watches.get(0).bytes;
             updatePort(peer.id(), 7);
-            for (WatchReader watch : watches) {
+            for (NetmapStreamReader watch : watches) {
                 Netmap.Member member = watch.nextNetmap().member(peer.id()).orElseThrow();
                 assertEquals(10_007, member.endpoints().mainPort());
             }
@@ -289,7 +289,7 @@ class NetmapStreamResourceTest {
                     watches.get(0).bytes - bytes <= 700,
                     "update is too large: " + (watches.get(0).bytes - bytes) + " bytes");
         } finally {
-            for (WatchReader watch : watches) {
+            for (NetmapStreamReader watch : watches) {
                 watch.close();
             }
         }
@@ -299,10 +299,10 @@ class NetmapStreamResourceTest {
     @Test
     void evictsOldestStreamAtPerNodeLimit() throws Exception {
         TestRestClient client = manager.clientFor(manager.join("greedy"));
-        List<WatchReader> watches = new ArrayList<>();
+        List<NetmapStreamReader> watches = new ArrayList<>();
         try {
             for (int i = 0; i <= NetmapUpdateSender.MAX_STREAMS_PER_NODE; i++) {
-                watches.add(new WatchReader(client));
+                watches.add(new NetmapStreamReader(client));
                 watches.get(i).nextNetmap();
             }
             assertThrows(Exception.class, () -> {
@@ -313,7 +313,7 @@ class NetmapStreamResourceTest {
             watches.get(1).next("ping");
             watches.get(NetmapUpdateSender.MAX_STREAMS_PER_NODE).next("ping");
         } finally {
-            for (WatchReader watch : watches) {
+            for (NetmapStreamReader watch : watches) {
                 watch.close();
             }
         }
@@ -322,7 +322,7 @@ class NetmapStreamResourceTest {
     @Test
     void pingsIdleStream() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
-        try (WatchReader watch = new WatchReader(manager.clientFor(peer))) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
             watch.nextNetmap();
 
             assertEquals(manager.view().revision().number(), watch.next("ping").asLong());
@@ -340,7 +340,7 @@ class NetmapStreamResourceTest {
                 .path("rest")
                 .asBoolean();
         assertFalse(requestIdle.call(), "a node without a watch stream must not go idle");
-        try (WatchReader watch = new WatchReader(client)) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(client)) {
             watch.nextNetmap();
             await().until(requestIdle);
 
@@ -359,7 +359,7 @@ class NetmapStreamResourceTest {
     @Test
     void changeOutsideNetmapSendsNoUpdate() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
-        try (WatchReader watch = new WatchReader(manager.clientFor(peer))) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
             watch.nextNetmap();
             manager.issueToken(Role.PEER, 1);
 
@@ -370,7 +370,7 @@ class NetmapStreamResourceTest {
     @Test
     void quarantineEndsStreamWithReason() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
-        try (WatchReader watch = new WatchReader(manager.clientFor(peer))) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
             watch.nextNetmap();
             manager.submit(new Command.QuarantineNode(peer.id(), "laptop lost"));
 
@@ -388,7 +388,7 @@ class NetmapStreamResourceTest {
     @Test
     void removalEndsStreamWithReason() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
-        try (WatchReader watch = new WatchReader(manager.clientFor(peer))) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
             watch.nextNetmap();
             manager.submit(new Command.RemoveNode(peer.id(), "test"));
 
@@ -407,7 +407,7 @@ class NetmapStreamResourceTest {
     @Tag("integration")
     void dropsStreamsWhileLeaderless() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
-        try (WatchReader watch = new WatchReader(manager.clientFor(peer))) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
             watch.nextNetmap();
             manager.log.loseLeader();
             await().atMost(Duration.ofSeconds(20)).until(() -> streamCount() == 0);
@@ -430,7 +430,7 @@ class NetmapStreamResourceTest {
     @Tag("integration")
     void dropsStreamsWhenReplicaHalts() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
-        try (WatchReader watch = new WatchReader(manager.clientFor(peer))) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
             watch.nextNetmap();
             manager.log.halt(new IOException("no space left"));
             await().atMost(Duration.ofSeconds(3)).until(() -> streamCount() == 0);
@@ -448,7 +448,7 @@ class NetmapStreamResourceTest {
     @Test
     void disconnectedClientIsRemoved() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
-        try (WatchReader watch = new WatchReader(manager.clientFor(peer))) {
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
             watch.nextNetmap();
             assertEquals(1, streamCount());
         }
@@ -485,7 +485,7 @@ class NetmapStreamResourceTest {
         TestManager.JoinedNode slow = manager.join("lazy");
         TestManager.JoinedNode fast = manager.join("brisk");
         try (SSLSocket socket = openStalledStream(slow);
-                WatchReader watch = new WatchReader(manager.clientFor(fast))) {
+                NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(fast))) {
             watch.nextNetmap();
             for (int number = 0; number < 100; number++) {
                 updatePort(fast.id(), number);

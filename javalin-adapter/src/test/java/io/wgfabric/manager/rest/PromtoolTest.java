@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.TestCluster;
@@ -60,12 +60,12 @@ class PromtoolTest extends ClusterTestBase {
     /** A WireGuard backend without interfaces, as before the first netmap. */
     private static final class EmptyBackend implements WireGuardBackend {
         @Override
-        public ActualNetwork read() {
-            return new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
+        public ObservedWireGuardState read() {
+            return new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent());
         }
 
         @Override
-        public void apply(List<NetworkChange> changes) {}
+        public void apply(List<WireGuardChange> changes) {}
 
         @Override
         public void tearDown() {}

@@ -75,7 +75,7 @@ class RequestFuzzTest {
     }
 
     private void fuzz(TestManager manager, int first, int end) throws Exception {
-        ApiCallerFixture.registerManagerKey(manager);
+        ApiAuthorizationFixture.registerManagerKey(manager);
         TestManager.JoinedNode peer = manager.join("peer");
         manager.submit(new Command.RotateNodeKey(peer.id()));
         TestRestClient peerClient = manager.clientFor(peer);
@@ -93,8 +93,9 @@ class RequestFuzzTest {
             Random random = new Random(seed * 0x9e3779b97f4a7c15L);
             String route = routes.get(random.nextInt(routes.size()));
             boolean forOperators = openApi.isForOperators(route);
-            NodeId node =
-                    forOperators && route.contains("/v1/nodes/{id}") ? ApiCallerFixture.newNode(manager) : peer.id();
+            NodeId node = forOperators && route.contains("/v1/nodes/{id}")
+                    ? ApiAuthorizationFixture.newNode(manager)
+                    : peer.id();
             FuzzedRequest request =
                     fuzzedRequest(random, manager, openApi, route, node, forOperators ? operator : peerClient);
             FabricView before = manager.view();

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -87,11 +87,11 @@ class BlackholedConnectionTest extends ClusterTestBase {
         ManagerServer manager = cluster.init("m1");
         TestPeer peer = cluster.joinPeer("p1", manager);
         try (BlackholeProxy proxy = new BlackholeProxy(manager.settings().port())) {
-            ControlClient client = NodeClientFactory.of(peer.store(), List.of(proxy.address()));
+            ControlPlaneClient client = NodeClientFactory.of(peer.store(), List.of(proxy.address()));
             assertFalse(client.call("GET", "/v1/netmap", null, String.class).isEmpty());
 
             proxy.blackholeConnections();
-            assertThrows(ControlException.class, () -> client.call("GET", "/v1/netmap", null, String.class));
+            assertThrows(ControlPlaneException.class, () -> client.call("GET", "/v1/netmap", null, String.class));
 
             assertFalse(client.call("GET", "/v1/netmap", null, String.class).isEmpty());
         }

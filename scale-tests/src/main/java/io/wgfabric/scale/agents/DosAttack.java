@@ -4,7 +4,7 @@ import static io.wgfabric.scale.agents.DosAttackerMain.NO_FILE;
 
 import io.wgfabric.api.common.Role;
 import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.IOException;
@@ -84,7 +84,7 @@ final class DosAttack implements AutoCloseable {
                 config.maliciousOperator() ? operatorFile : NO_FILE,
                 managers.apiAddresses());
         List<String> command = new ArrayList<>(List.of("nice", "-n", "19"));
-        command.addAll(JvmCommands.forMainClass(List.of("-Xmx2g"), DosAttackerMain.class, arguments));
+        command.addAll(JavaCommandLineBuilder.forMainClass(List.of("-Xmx2g"), DosAttackerMain.class, arguments));
         Path output = directory.resolve("strikes.txt");
         // The attacker process exits when its standard input is closed.
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);

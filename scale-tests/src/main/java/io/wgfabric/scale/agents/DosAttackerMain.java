@@ -1,7 +1,7 @@
 package io.wgfabric.scale.agents;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.manager.server.NativeCryptoInstaller;
@@ -41,11 +41,12 @@ public final class DosAttackerMain {
         if (!arguments[2].equals(NO_FILE)) {
             String name = "mallory-" + ProcessHandle.current().pid();
             String token = Files.readString(Path.of(arguments[2]));
-            JoinedNode peer = JoinedNode.join(name, token, managers, JoinedNode.endpoints(65_000, 1_000), false);
+            SimulatedNodeCredentials peer = SimulatedNodeCredentials.join(
+                    name, token, managers, SimulatedNodeCredentials.endpoints(65_000, 1_000), false);
             executor.execute(() -> attackers.attackAsPeer(peer, managers));
         }
         if (!arguments[3].equals(NO_FILE)) {
-            ControlClient operator = ManagerApiClientFactory.forOperator(Path.of(arguments[3]));
+            ControlPlaneClient operator = ManagerApiClientFactory.forOperator(Path.of(arguments[3]));
             executor.execute(() -> attackers.attackAsOperator(operator));
         }
         try (AnonymousConnectionFlood flood = new AnonymousConnectionFlood(
@@ -65,12 +66,12 @@ public final class DosAttackerMain {
     }
 
     /** Acts as a malicious peer that floods requests, opens unlimited netmap streams and changes its endpoints. */
-    private void attackAsPeer(JoinedNode peer, List<String> managers) {
-        ControlClient client = new ControlClient(peer.tls(), managers, null);
+    private void attackAsPeer(SimulatedNodeCredentials peer, List<String> managers) {
+        ControlPlaneClient client = new ControlPlaneClient(peer.tls(), managers, null);
         String nodePath = "/v1/nodes/" + peer.node().id();
         List<InputStream> streams = new ArrayList<>();
         for (int i = 0; !Thread.currentThread().isInterrupted(); i++) {
-            NodeEndpoints endpoints = JoinedNode.endpoints(65_000, 1_000 + i % 60_000);
+            NodeEndpoints endpoints = SimulatedNodeCredentials.endpoints(65_000, 1_000 + i % 60_000);
             attempt(() -> client.call("PUT", nodePath + "/reach", Map.of("endpoints", endpoints), Void.class));
             attempt(() -> client.call("POST", nodePath + "/rotate", null, Void.class));
             attempt(() -> client.call("POST", "/v1/tokens", Map.of("role", "mgmt"), Void.class));
@@ -79,7 +80,7 @@ public final class DosAttackerMain {
     }
 
     /** Attempts privilege escalation and floods the audit log to evict other callers' entries. */
-    private void attackAsOperator(ControlClient operator) {
+    private void attackAsOperator(ControlPlaneClient operator) {
         while (!Thread.currentThread().isInterrupted()) {
             attempt(() -> operator.call("POST", "/v1/tokens", Map.of("role", "mgmt", "ttlSeconds", 600), Void.class));
             attempt(() -> operator.call("POST", "/v1/operators", Map.of("name", "eve2"), Void.class));
@@ -97,8 +98,8 @@ public final class DosAttackerMain {
         requests.increment();
         try {
             call.run();
-        } catch (ControlException | IOException e) {
-            if (!(e instanceof ControlException controlException && controlException.isRejection())) {
+        } catch (ControlPlaneException | IOException e) {
+            if (!(e instanceof ControlPlaneException controlException && controlException.isRejection())) {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
             }
         }

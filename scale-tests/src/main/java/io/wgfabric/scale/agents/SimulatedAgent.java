@@ -52,7 +52,7 @@ final class SimulatedAgent {
     private record FullNetmapMessage(
             String netmap, @Nullable List<String> deltas) {}
 
-    private final JoinedNode joinedNode;
+    private final SimulatedNodeCredentials joinedNode;
     private final List<String> managers;
     private final SharedHttp2Client httpClient;
     private final SslContextFactory.Client sslContextFactory;
@@ -78,7 +78,7 @@ final class SimulatedAgent {
     private long backoffMillis = MIN_BACKOFF_MILLIS;
 
     SimulatedAgent(
-            JoinedNode joinedNode,
+            SimulatedNodeCredentials joinedNode,
             List<String> managers,
             SharedHttp2Client httpClient,
             ScheduledExecutorService scheduler,
@@ -93,7 +93,7 @@ final class SimulatedAgent {
         sslContextFactory = SharedHttp2Client.sslContextFactory(joinedNode.tls());
     }
 
-    JoinedNode joinedNode() {
+    SimulatedNodeCredentials joinedNode() {
         return joinedNode;
     }
 

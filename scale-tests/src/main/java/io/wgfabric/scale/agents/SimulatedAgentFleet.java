@@ -1,7 +1,7 @@
 package io.wgfabric.scale.agents;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.scale.report.LatencySeries;
@@ -89,8 +89,12 @@ final class SimulatedAgentFleet implements AutoCloseable {
         long start = System.nanoTime();
         List<String> managerOrder = new ArrayList<>(managers);
         Collections.rotate(managerOrder, index % managers.size());
-        JoinedNode joinedNode = JoinedNode.join(
-                name, token, managerOrder, JoinedNode.endpoints(index, FIRST_PORT), index % VERIFY_ONE_IN == 0);
+        SimulatedNodeCredentials joinedNode = SimulatedNodeCredentials.join(
+                name,
+                token,
+                managerOrder,
+                SimulatedNodeCredentials.endpoints(index, FIRST_PORT),
+                index % VERIFY_ONE_IN == 0);
         report.series("join: key generation to certificate").recordSince(start);
         report.recordEvent(NodeTimelineEvent.EventType.JOINED, name);
         SimulatedAgent agent = new SimulatedAgent(joinedNode, managerOrder, httpClient, scheduler, counters);
@@ -109,26 +113,27 @@ final class SimulatedAgentFleet implements AutoCloseable {
      * @return the {@link System#nanoTime} just before the first request
      */
     long changeEndpoints(List<String> targetManagers, LatencySeries ackLatency) {
-        JoinedNode node = agents().get(changeCount % agents().size()).joinedNode();
+        SimulatedNodeCredentials node =
+                agents().get(changeCount % agents().size()).joinedNode();
         changeCount++;
-        NodeEndpoints endpoints = JoinedNode.endpoints(changeCount, FIRST_PORT + 2 * changeCount);
+        NodeEndpoints endpoints = SimulatedNodeCredentials.endpoints(changeCount, FIRST_PORT + 2 * changeCount);
         String json = Json.mapper().writeValueAsString(endpoints);
         // Match only a prefix, because a manager may append the node's observed endpoints.
         agents().forEach(agent -> agent.expect(json.substring(0, json.length() - 1)));
-        ControlClient client = new ControlClient(node.tls(), targetManagers, null);
+        ControlPlaneClient client = new ControlPlaneClient(node.tls(), targetManagers, null);
         long start = System.nanoTime();
         putWithRetry(client, "/v1/nodes/" + node.node().id() + "/reach", new EndpointUpdateRequest(endpoints));
         ackLatency.recordSince(start);
         return start;
     }
 
-    private static void putWithRetry(ControlClient client, String path, EndpointUpdateRequest body) {
+    private static void putWithRetry(ControlPlaneClient client, String path, EndpointUpdateRequest body) {
         long deadline = System.nanoTime() + COMMIT_TIMEOUT.toNanos();
         while (true) {
             try {
                 client.call("PUT", path, body, Void.class);
                 return;
-            } catch (ControlException e) {
+            } catch (ControlPlaneException e) {
                 if (e.isRejection() || System.nanoTime() > deadline) {
                     throw e;
                 }

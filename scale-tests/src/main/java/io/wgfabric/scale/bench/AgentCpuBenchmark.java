@@ -3,11 +3,11 @@ package io.wgfabric.scale.bench;
 import static io.wgfabric.scale.bench.BenchmarkRun.median;
 
 import io.wgfabric.api.common.Role;
-import io.wgfabric.scale.agents.JoinedNode;
 import io.wgfabric.scale.agents.ResourceUsage;
+import io.wgfabric.scale.agents.SimulatedNodeCredentials;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestClusterException;
@@ -107,7 +107,7 @@ public final class AgentCpuBenchmark {
                 .forEach(name -> options.add("-D" + name + "=" + System.getProperty(name)));
         List<String> command =
                 new ArrayList<>(List.of("unshare", "--net", "--mount", "sh", "-ec", PRIVATE_MOUNTS_SCRIPT, "sh"));
-        command.addAll(JvmCommands.forMainClass(options, AgentCpuBenchmark.class, List.of()));
+        command.addAll(JavaCommandLineBuilder.forMainClass(options, AgentCpuBenchmark.class, List.of()));
         return new ProcessBuilder(command).inheritIO().start().waitFor();
     }
 
@@ -264,7 +264,11 @@ public final class AgentCpuBenchmark {
     }
 
     private void join(int index) {
-        var unused = JoinedNode.join(
-                "member-" + index, token, managers.apiAddresses(), JoinedNode.endpoints(index, FIRST_PORT), false);
+        var unused = SimulatedNodeCredentials.join(
+                "member-" + index,
+                token,
+                managers.apiAddresses(),
+                SimulatedNodeCredentials.endpoints(index, FIRST_PORT),
+                false);
     }
 }

@@ -6,10 +6,10 @@ import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
 import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
 import io.wgfabric.scale.bench.member.EtcdClient;
-import io.wgfabric.scale.bench.member.UpstreamRaftMemberMain;
+import io.wgfabric.scale.bench.member.JGroupsRaftMemberMain;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.DebianPackages;
 import io.wgfabric.simulation.machine.ExternalCommands;
@@ -74,16 +74,18 @@ final class BenchmarkCluster implements AutoCloseable {
                     .toList();
             InetSocketAddress clientAddress =
                     BenchmarkMemberConfig.parseAddress(addresses.get(index) + ":" + CLIENT_PORT);
-            return JvmCommands.forMainClass(
+            return JavaCommandLineBuilder.forMainClass(
                     List.of("-Xms512m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true"),
                     mainClass,
                     new BenchmarkMemberConfig(peers, index, clientAddress, dataDirectory, ca.directory())
                             .toArguments());
         });
-        if (mainClass != UpstreamRaftMemberMain.class && mainClass != JoinBenchmarkManagerMain.class) {
+        if (mainClass != JGroupsRaftMemberMain.class && mainClass != JoinBenchmarkManagerMain.class) {
             members.node(0)
                     .machine()
-                    .sh("\"$@\"", JvmCommands.forMainClass(BenchmarkCluster.class, members.clientAddresses()));
+                    .sh(
+                            "\"$@\"",
+                            JavaCommandLineBuilder.forMainClass(BenchmarkCluster.class, members.clientAddresses()));
         }
         return members;
     }

@@ -3,7 +3,7 @@ package io.wgfabric.scale.bench;
 import static io.wgfabric.scale.bench.BenchmarkCluster.loopbackBuilder;
 
 import io.wgfabric.scale.bench.member.FabricRaftMemberMain;
-import io.wgfabric.scale.bench.member.UpstreamRaftMemberMain;
+import io.wgfabric.scale.bench.member.JGroupsRaftMemberMain;
 import java.util.List;
 
 /**
@@ -27,7 +27,7 @@ public final class CommitThroughputBenchmark {
         try (BenchmarkRun run = BenchmarkRun.begin("commits");
                 BenchmarkCluster fabric = BenchmarkCluster.start(run, loopbackBuilder(), FabricRaftMemberMain.class);
                 BenchmarkCluster upstream =
-                        BenchmarkCluster.start(run, loopbackBuilder(), UpstreamRaftMemberMain.class);
+                        BenchmarkCluster.start(run, loopbackBuilder(), JGroupsRaftMemberMain.class);
                 BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, loopbackBuilder());
                 InterleavedBenchmarkRunner runner = new InterleavedBenchmarkRunner(run, List.of(1, 64))) {
             runner.addSystem("fabric", "front", fabric.leaderAddress());

@@ -9,19 +9,19 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Runs a {@link FailoverClient} in a child process, sending one request at a time with a think time of 10 ms. Reads the
+ * Runs a {@link FailoverBenchmarkClient} in a child process, sending one request at a time with a think time of 10 ms. Reads the
  * commands {@code prefer MEMBER}, {@code go} and {@code stop} from standard input. Prints the {@link System#nanoTime}
  * of each acknowledgment; on Linux, all processes share that clock.
  */
 public final class FailoverClientMain {
     private static final long THINK_TIME_MILLIS = 10;
 
-    private final FailoverClient failoverClient;
+    private final FailoverBenchmarkClient failoverClient;
     private final PrintStream out;
     private volatile boolean running;
     private int preferredMember = -1;
 
-    private FailoverClientMain(FailoverClient failoverClient, PrintStream out) {
+    private FailoverClientMain(FailoverBenchmarkClient failoverClient, PrintStream out) {
         this.failoverClient = failoverClient;
         this.out = out;
     }
@@ -29,9 +29,9 @@ public final class FailoverClientMain {
     /** Runs the client. The arguments are {@code join TOKEN}, or {@code put} followed by etcd addresses. */
     public static void main(String[] arguments) throws IOException {
         List<String> clientArguments = Arrays.asList(arguments).subList(1, arguments.length);
-        FailoverClient failoverClient = arguments[0].equals("join")
-                ? new FailoverClient.JoinFailoverClient(clientArguments.get(0))
-                : new FailoverClient.EtcdFailoverClient(clientArguments);
+        FailoverBenchmarkClient failoverClient = arguments[0].equals("join")
+                ? new FailoverBenchmarkClient.JoinFailoverClient(clientArguments.get(0))
+                : new FailoverBenchmarkClient.EtcdFailoverClient(clientArguments);
         FailoverClientMain driver = new FailoverClientMain(failoverClient, System.out);
         Thread requestThread = new Thread(driver::run, "requests");
         requestThread.setDaemon(true);

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -26,8 +26,8 @@ final class FailoverClientProcess implements AutoCloseable {
     }
 
     static FailoverClientProcess start(Path log, List<String> arguments) throws IOException {
-        List<String> command =
-                JvmCommands.forMainClass(List.of("-Xms128m", "-Xmx256m"), FailoverClientMain.class, arguments);
+        List<String> command = JavaCommandLineBuilder.forMainClass(
+                List.of("-Xms128m", "-Xmx256m"), FailoverClientMain.class, arguments);
         return new FailoverClientProcess(ExternalCommands.startPiped(Map.of(), log, command));
     }
 

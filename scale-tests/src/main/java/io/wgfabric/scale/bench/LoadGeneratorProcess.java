@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -23,8 +23,8 @@ final class LoadGeneratorProcess implements AutoCloseable {
     }
 
     static LoadGeneratorProcess start(Path log, List<String> arguments) throws IOException {
-        List<String> command =
-                JvmCommands.forMainClass(List.of("-Xms256m", "-Xmx256m"), LoadGeneratorMain.class, arguments);
+        List<String> command = JavaCommandLineBuilder.forMainClass(
+                List.of("-Xms256m", "-Xmx256m"), LoadGeneratorMain.class, arguments);
         return new LoadGeneratorProcess(ExternalCommands.startPiped(Map.of(), log, command));
     }
 

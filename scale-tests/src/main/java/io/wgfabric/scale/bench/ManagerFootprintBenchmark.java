@@ -16,9 +16,9 @@ import io.wgfabric.cli.cds.CdsTraining;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.state.InternalCommand.OfferRoutes;
 import io.wgfabric.jgroups.JGroupsLog;
-import io.wgfabric.scale.agents.JoinedNode;
+import io.wgfabric.scale.agents.SimulatedNodeCredentials;
 import io.wgfabric.scale.report.MarkdownTable;
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -131,7 +131,7 @@ public final class ManagerFootprintBenchmark {
             snapshotBytes = log.snapshotBytes();
         }
         List<String> jvmOptions = new ArrayList<>(List.of("-XX:+UseSerialGC", "-Xmx256m"));
-        JvmCommands.ensureCdsArchive();
+        JavaCommandLineBuilder.ensureCdsArchive();
         List<Double> startMillis = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
             startMillis.add(measureRestart(run, members, jvmOptions));
@@ -175,7 +175,7 @@ public final class ManagerFootprintBenchmark {
     /** Switches to the hub-and-spoke topology, in which join latency does not grow with the number of nodes. */
     private void configureHubTopology(EmbeddedFabric fabric, JoinRequestGenerator generator) {
         NodeId hub = fabric.admission()
-                .join(generator.next(JoinedNode.endpoints(1, FIRST_PORT)), "127.0.0.1")
+                .join(generator.next(SimulatedNodeCredentials.endpoints(1, FIRST_PORT)), "127.0.0.1")
                 .toCompletableFuture()
                 .join()
                 .node()
@@ -236,7 +236,7 @@ public final class ManagerFootprintBenchmark {
     private double measureRestart(BenchmarkRun run, int members, List<String> jvmOptions) throws IOException {
         // The CDS archive covers the leading JARs on the class path, and this class may be in a directory.
 
-        List<String> command = JvmCommands.forMainClass(
+        List<String> command = JavaCommandLineBuilder.forMainClass(
                 jvmOptions, ManagerFootprintBenchmark.class, List.of(directory.toString(), Integer.toString(members)));
         Path log = run.workDirectory().resolve("start.log");
         long startNanos = System.nanoTime();

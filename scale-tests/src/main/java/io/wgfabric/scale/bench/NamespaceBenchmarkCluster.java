@@ -3,32 +3,33 @@ package io.wgfabric.scale.bench;
 import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.netns.LinkFaultInjector;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.util.List;
 import java.util.Map;
 
-/** A benchmark cluster in network namespaces, observed by a {@link WriteProbeMain} on a separate host. */
+/** A benchmark cluster in network namespaces, observed by a {@link WriteAvailabilityProbeMain} on a separate host. */
 final class NamespaceBenchmarkCluster {
     private static final long MAX_ACK_AGE_NANOS = 300_000_000;
 
     private final BenchmarkCluster cluster;
     private final LinkFaultInjector linkFaults = new LinkFaultInjector();
     private final int size;
-    private final WriteProbeLog probeLog;
+    private final WriteAvailabilityLog probeLog;
 
     NamespaceBenchmarkCluster(BenchmarkCluster cluster) {
         this.cluster = cluster;
         size = cluster.clientAddresses().size();
         NamespaceHost host = cluster.cluster.network().add("client", "10.77.9.9");
         LinkFaultInjector.shortenTcpTimeout(host);
-        probeLog = new WriteProbeLog(host.logFile(), size);
+        probeLog = new WriteAvailabilityLog(host.logFile(), size);
         List<String> addresses = cluster.clientAddresses().stream()
                 .map(address -> (cluster.isEtcd() ? "http://" : "") + address)
                 .toList();
-        List<String> command = JvmCommands.forMainClass(List.of("-Xmx512m"), WriteProbeMain.class, addresses);
+        List<String> command =
+                JavaCommandLineBuilder.forMainClass(List.of("-Xmx512m"), WriteAvailabilityProbeMain.class, addresses);
         host.spawn(Map.of(), host.logFile(), command);
         awaitConverged();
     }
@@ -46,7 +47,7 @@ final class NamespaceBenchmarkCluster {
         linkFaults.setIsolated(node(member).host(), isolated);
     }
 
-    WriteProbeLog probeLog() {
+    WriteAvailabilityLog probeLog() {
         return probeLog.refresh();
     }
 
@@ -63,10 +64,10 @@ final class NamespaceBenchmarkCluster {
 
     /** Returns whether all members agree on the leader and have caught up, and a write succeeded recently. */
     boolean isConverged(long sinceNanos, long minAppliedIndex) {
-        WriteProbeLog current = probeLog.refresh();
+        WriteAvailabilityLog current = probeLog.refresh();
         String leader = current.status(0).leader();
         for (int i = 0; i < size; i++) {
-            WriteProbeLog.MemberStatus status = current.status(i);
+            WriteAvailabilityLog.MemberStatus status = current.status(i);
             boolean agrees = status.leader().equals(leader)
                     && status.term() == current.highestTerm()
                     && status.voters() == size

@@ -9,8 +9,8 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.cluster.JoinToken;
-import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.DebianPackages;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.TestClusterException;
@@ -59,7 +59,7 @@ public final class StartupLatencyBenchmark {
     /** Runs the benchmark. {@code -Dbench.rounds} is the number of rounds. */
     public static void main(String[] arguments) throws Exception {
         DebianPackages.ensureInstalled(Map.of("nebula", "nebula"), line -> BenchmarkRun.print("%s", line));
-        System.setProperty(JvmCommands.LAUNCHER_PROPERTY, AgentCpuBenchmark.launcher());
+        System.setProperty(JavaCommandLineBuilder.LAUNCHER_PROPERTY, AgentCpuBenchmark.launcher());
         // The test cluster uses the launcher's last build, so make sure that one exists.
         ProcessBuilder build = new ProcessBuilder(AgentCpuBenchmark.launcher(), "--version");
         if (build.inheritIO().start().waitFor() != 0) {

@@ -4,7 +4,7 @@ import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import io.wgfabric.scale.chaos.HistoryRecorder.ExpectedAuditEntry;
 import io.wgfabric.simulation.cluster.FabricNode;
 import java.time.Duration;
@@ -92,7 +92,7 @@ final class AuditLogChecker {
             gaps++;
             previousHash = null;
         }
-        if (previousHash != null && !AuditChain.verify(previousHash, entry)) {
+        if (previousHash != null && !AuditLogHashChain.verify(previousHash, entry)) {
             recorder.recordViolation("audit log of " + host + " diverges at entry " + entry.number()
                     + ": the entry's hash does not continue the hash chain of the entries fetched earlier");
         }

@@ -5,7 +5,7 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ClockSkewInjector;
 import io.wgfabric.simulation.machine.DebianPackages;
@@ -66,7 +66,7 @@ final class ChaosTestHarness implements AutoCloseable {
         cluster = new ChaosCluster(FabricCluster.of(machines, 0)
                 .withEngine(FabricCluster.Engine.NETNS)
                 .withoutTunnels()
-                .withJvmOptions(ExternalCommands.args(JvmCommands.FAST_STARTUP, snapshotOption))
+                .withJvmOptions(ExternalCommands.args(JavaCommandLineBuilder.FAST_STARTUP, snapshotOption))
                 .startEmpty());
         for (int i = 0; i < machines; i++) {
             LinkFaultInjector.shrinkSendBuffers(

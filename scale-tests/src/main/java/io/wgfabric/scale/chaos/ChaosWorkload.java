@@ -1,19 +1,19 @@
 package io.wgfabric.scale.chaos;
 
+import io.wgfabric.scale.chaos.ChaosWriteOperations.ChangeNode;
+import io.wgfabric.scale.chaos.ChaosWriteOperations.CreateToken;
+import io.wgfabric.scale.chaos.ChaosWriteOperations.JoinNode;
+import io.wgfabric.scale.chaos.ChaosWriteOperations.RevokeToken;
 import io.wgfabric.scale.chaos.HistoryRecorder.AdmittedNode;
 import io.wgfabric.scale.chaos.HistoryRecorder.CreatedToken;
 import io.wgfabric.scale.chaos.HistoryRecorder.ExpectedAuditEntry;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
 import io.wgfabric.scale.chaos.RetryingApiClient.RequestOutcome;
-import io.wgfabric.scale.chaos.WriteOperations.ChangeNode;
-import io.wgfabric.scale.chaos.WriteOperations.CreateToken;
-import io.wgfabric.scale.chaos.WriteOperations.JoinNode;
-import io.wgfabric.scale.chaos.WriteOperations.RevokeToken;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.history.JoinTokenModel;
 import io.wgfabric.simulation.history.NodeLifecycleModel;
-import io.wgfabric.simulation.history.Operation;
+import io.wgfabric.simulation.history.RecordedOperation;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.time.Duration;
@@ -50,7 +50,7 @@ final class ChaosWorkload {
     private static final long DEDUPLICATION_WINDOW = 15_000;
 
     /** A write that has no response yet, with the highest state revision known when it was first sent. */
-    private record PendingOperation(WriteOperation operation, long invoked, long revision) {}
+    private record PendingOperation(ChaosWriteOperation operation, long invoked, long revision) {}
 
     private final ChaosCluster cluster;
     private final HistoryRecorder recorder;
@@ -65,7 +65,7 @@ final class ChaosWorkload {
     private final AtomicInteger fixedTokensCreated = new AtomicInteger();
     private final List<CreatedToken> recentTokens = new ArrayList<>();
     private final List<AdmittedNode> liveNodes = new ArrayList<>();
-    private final List<WriteOperation> replayCandidates = new ArrayList<>();
+    private final List<ChaosWriteOperation> replayCandidates = new ArrayList<>();
     private final ConcurrentLinkedQueue<PendingOperation> pending = new ConcurrentLinkedQueue<>();
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean stopped;
@@ -214,7 +214,7 @@ final class ChaosWorkload {
         write(host, new CreateToken(nextId("t"), hasFixedAddress ? 1 : 1 + random.nextInt(4), address), random);
     }
 
-    private void write(FabricNode host, WriteOperation operation, Random random) {
+    private void write(FabricNode host, ChaosWriteOperation operation, Random random) {
         long revision = recorder.highestRevision();
         long invoked = System.nanoTime();
         RequestOutcome outcome = apiClient.sendWithRetry(host, operation.request(), random, REQUEST_TIMEOUT);
@@ -228,7 +228,7 @@ final class ChaosWorkload {
         }
     }
 
-    private void complete(WriteOperation operation, long invoked, ApiResponse response) {
+    private void complete(ChaosWriteOperation operation, long invoked, ApiResponse response) {
         long returned = System.nanoTime();
         (response.ok() ? recorder.ok : recorder.rejected).increment();
         outages.recordWrite();
@@ -248,7 +248,7 @@ final class ChaosWorkload {
         return response.ok() || nodeRemoved ? "accepted" : response.problemType();
     }
 
-    private void updateWorkingSet(WriteOperation operation, ApiResponse response) {
+    private void updateWorkingSet(ChaosWriteOperation operation, ApiResponse response) {
         synchronized (replayCandidates) {
             replayCandidates.add(operation);
             if (replayCandidates.size() > MAX_REPLAY_CANDIDATES) {
@@ -292,7 +292,7 @@ final class ChaosWorkload {
 
     /** Replays a completed request, which must return the same result. */
     private void replayRequest(FabricNode host, Random random) {
-        WriteOperation operation = randomElement(replayCandidates, random);
+        ChaosWriteOperation operation = randomElement(replayCandidates, random);
         if (operation == null) {
             return;
         }
@@ -341,7 +341,7 @@ final class ChaosWorkload {
                         row.path("used").asInt(-1), row.path("revoked").isString())
                 : new JoinTokenModel.TokenNotFound();
         recorder.tokenHistories.add(
-                token.key(), Operation.of("look", invoked, returned, new JoinTokenModel.Read(), observed));
+                token.key(), RecordedOperation.of("look", invoked, returned, new JoinTokenModel.Read(), observed));
     }
 
     private void readNode(FabricNode host, AdmittedNode node) {
@@ -369,7 +369,8 @@ final class ChaosWorkload {
             }
         }
         recorder.nodeHistories.add(
-                node.name(), Operation.of("look", invoked, returned, NodeLifecycleModel.Request.READ, observed));
+                node.name(),
+                RecordedOperation.of("look", invoked, returned, NodeLifecycleModel.Request.READ, observed));
     }
 
     private void readStatus(FabricNode host) {

@@ -5,7 +5,7 @@ import io.wgfabric.scale.chaos.HistoryRecorder.CreatedToken;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.RestClient;
 import io.wgfabric.simulation.history.AddressLeaseModel;
-import io.wgfabric.simulation.history.Operation;
+import io.wgfabric.simulation.history.RecordedOperation;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -90,7 +90,8 @@ final class FinalStateChecker {
             if (token.address() != null && fixedAddresses.add(token.address())) {
                 var holder = new AddressLeaseModel.CurrentHolder(namesByAddress.get(token.address()));
                 recorder.addressHistories.add(
-                        token.address(), Operation.of("look", invoked, returned, new AddressLeaseModel.Read(), holder));
+                        token.address(),
+                        RecordedOperation.of("look", invoked, returned, new AddressLeaseModel.Read(), holder));
             }
         });
     }
@@ -150,8 +151,8 @@ final class FinalStateChecker {
     }
 
     /** Checks all recorded operation histories for linearizability and returns the totals by object type. */
-    Map<String, PerObjectOperationHistories.CheckSummary> checkHistories() {
-        Map<String, PerObjectOperationHistories.CheckSummary> summaries = new TreeMap<>();
+    Map<String, PerObjectLinearizabilityChecker.CheckSummary> checkHistories() {
+        Map<String, PerObjectLinearizabilityChecker.CheckSummary> summaries = new TreeMap<>();
         summaries.put("tokens", recorder.tokenHistories.check(recorder::recordViolation));
         summaries.put("nodes", recorder.nodeHistories.check(recorder::recordViolation));
         summaries.put("addresses", recorder.addressHistories.check(recorder::recordViolation));

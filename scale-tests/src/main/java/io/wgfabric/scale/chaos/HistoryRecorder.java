@@ -4,7 +4,7 @@ import io.wgfabric.simulation.history.AddressLeaseModel;
 import io.wgfabric.simulation.history.IdempotencyModel;
 import io.wgfabric.simulation.history.JoinTokenModel;
 import io.wgfabric.simulation.history.NodeLifecycleModel;
-import io.wgfabric.simulation.history.Operation;
+import io.wgfabric.simulation.history.RecordedOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,14 +31,16 @@ final class HistoryRecorder {
     /** An entry that the audit log must contain. A null {@code outcome} matches any result. */
     record ExpectedAuditEntry(String request, @Nullable String outcome) {}
 
-    final PerObjectOperationHistories<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response>
-            tokenHistories = new PerObjectOperationHistories<>("token", new JoinTokenModel());
-    final PerObjectOperationHistories<NodeLifecycleModel.State, NodeLifecycleModel.Request, NodeLifecycleModel.Response>
-            nodeHistories = new PerObjectOperationHistories<>("node", new NodeLifecycleModel());
-    final PerObjectOperationHistories<AddressLeaseModel.Lease, AddressLeaseModel.Request, AddressLeaseModel.Response>
-            addressHistories = new PerObjectOperationHistories<>("address", new AddressLeaseModel());
-    final PerObjectOperationHistories<String, String, String> responseHistories =
-            new PerObjectOperationHistories<>("request", new IdempotencyModel());
+    final PerObjectLinearizabilityChecker<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response>
+            tokenHistories = new PerObjectLinearizabilityChecker<>("token", new JoinTokenModel());
+    final PerObjectLinearizabilityChecker<
+                    NodeLifecycleModel.State, NodeLifecycleModel.Request, NodeLifecycleModel.Response>
+            nodeHistories = new PerObjectLinearizabilityChecker<>("node", new NodeLifecycleModel());
+    final PerObjectLinearizabilityChecker<
+                    AddressLeaseModel.Lease, AddressLeaseModel.Request, AddressLeaseModel.Response>
+            addressHistories = new PerObjectLinearizabilityChecker<>("address", new AddressLeaseModel());
+    final PerObjectLinearizabilityChecker<String, String, String> responseHistories =
+            new PerObjectLinearizabilityChecker<>("request", new IdempotencyModel());
 
     final Map<String, CreatedToken> tokens = new ConcurrentHashMap<>();
     final Map<String, AdmittedNode> nodes = new ConcurrentHashMap<>();
@@ -103,7 +105,7 @@ final class HistoryRecorder {
     }
 
     void recordResponse(String request, long invoked, long returned, String response) {
-        responseHistories.add(request, Operation.of("client", invoked, returned, request, response));
+        responseHistories.add(request, RecordedOperation.of("client", invoked, returned, request, response));
     }
 
     void recordJoin(AdmittedNode node) {

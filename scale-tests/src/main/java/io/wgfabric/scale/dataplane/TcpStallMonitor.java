@@ -2,7 +2,7 @@ package io.wgfabric.scale.dataplane;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
@@ -20,7 +20,7 @@ final class TcpStallMonitor implements AutoCloseable {
     private final BufferedWriter in;
 
     private TcpStallMonitor(FabricCluster fabric, FabricNode from, FabricNode to) throws IOException {
-        List<String> baseCommand = JvmCommands.forMainClass(TcpStallProbeMain.class);
+        List<String> baseCommand = JavaCommandLineBuilder.forMainClass(TcpStallProbeMain.class);
         receiver = to.host().spawnPiped(baseCommand);
         out = receiver.inputReader(StandardCharsets.UTF_8);
         in = receiver.outputWriter(StandardCharsets.UTF_8);

@@ -6,7 +6,7 @@ import io.wgfabric.scale.dataplane.UdpProbeMain.SendCount;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -116,7 +116,7 @@ final class UdpTrafficDriver implements AutoCloseable {
     }
 
     private Process launch(FabricNode node, List<NodePair> pairs, Duration interval) {
-        List<String> command = new ArrayList<>(JvmCommands.forMainClass(UdpProbeMain.class));
+        List<String> command = new ArrayList<>(JavaCommandLineBuilder.forMainClass(UdpProbeMain.class));
         command.add(Integer.toString(nodes.indexOf(node)));
         command.add(Long.toString(interval.toMillis()));
         for (NodePair pair : pairs) {

@@ -3,8 +3,8 @@ package io.wgfabric.scale.agents;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.NativeCryptoInstaller;
@@ -101,32 +101,33 @@ final class DosAttackImpactTest {
 
     /** Measures how well legitimate clients are served during an attack and returns the results as table cells. */
     private static List<String> measure(FabricCluster cluster, String attacker) {
-        ControlClient admin = cluster.adminClient();
+        ControlPlaneClient admin = cluster.adminClient();
         String token = cluster.createToken(Role.PEER, 0).text();
         Histogram joins = new Histogram(3);
-        List<JoinedNode> joined = new ArrayList<>();
+        List<SimulatedNodeCredentials> joined = new ArrayList<>();
         for (int i = 0; i < JOINS; i++) {
             String name = attacker.replaceAll("\\W", "") + "-" + i;
-            var endpoints = JoinedNode.endpoints(i, 1_000);
+            var endpoints = SimulatedNodeCredentials.endpoints(i, 1_000);
             List<String> managers = cluster.apiAddresses();
-            recordLatency(joins, () -> joined.add(JoinedNode.join(name, token, managers, endpoints, false)));
+            recordLatency(
+                    joins, () -> joined.add(SimulatedNodeCredentials.join(name, token, managers, endpoints, false)));
         }
         Histogram requests = new Histogram(3);
         int succeeded = 0;
         // Spread the requests over all nodes, because a node is rate-limited after a burst of 200.
-        List<ControlClient> clients = joined.stream()
-                .map(node -> new ControlClient(node.tls(), cluster.apiAddresses(), null))
+        List<ControlPlaneClient> clients = joined.stream()
+                .map(node -> new ControlPlaneClient(node.tls(), cluster.apiAddresses(), null))
                 .toList();
         for (int i = 0; i < REQUESTS; i++) {
             int clientIndex = i % JOINS;
             // A new connection has to compete with the attacker's connections.
-            ControlClient client = i / JOINS % REQUESTS_PER_NEW_CONNECTION == 0
-                    ? new ControlClient(joined.get(clientIndex).tls(), cluster.apiAddresses(), null)
+            ControlPlaneClient client = i / JOINS % REQUESTS_PER_NEW_CONNECTION == 0
+                    ? new ControlPlaneClient(joined.get(clientIndex).tls(), cluster.apiAddresses(), null)
                     : clients.get(clientIndex);
             try {
                 recordLatency(requests, () -> client.call("GET", "/v1/netmap", null, String.class));
                 succeeded++;
-            } catch (ControlException e) {
+            } catch (ControlPlaneException e) {
                 System.out.println(attacker + ": " + e.getMessage());
             }
         }
@@ -151,13 +152,13 @@ final class DosAttackImpactTest {
                 "intact");
     }
 
-    private static JsonNode items(ControlClient admin, String path) {
+    private static JsonNode items(ControlPlaneClient admin, String path) {
         return Json.mapper()
                 .readTree(admin.call("GET", path, null, String.class))
                 .path("items");
     }
 
-    private static JsonNode configSigningKey(ControlClient admin) {
+    private static JsonNode configSigningKey(ControlPlaneClient admin) {
         for (JsonNode key : items(admin, "/v1/signing-keys")) {
             if (key.path("key").asString().equals("config")) {
                 return key;

@@ -3,7 +3,7 @@ package io.wgfabric.scale.agents;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.NativeCryptoInstaller;
@@ -74,7 +74,7 @@ final class SustainedDosAttackTest {
                         .start();
                 SimulatedAgentFleet fleet = new SimulatedAgentFleet(cluster.apiAddresses(), report)) {
             fleet.join(agentCount, cluster.createToken(Role.PEER, 0).text(), 16, JOIN_TIMEOUT);
-            ControlClient admin = cluster.adminClient();
+            ControlPlaneClient admin = cluster.adminClient();
             long openedBefore = fleet.counters().streamAttempts.sum();
             long lostBefore = fleet.counters().failedHeartbeats.sum();
             DosAttack.AttackConfig attackSpec = new DosAttack.AttackConfig(anonymousConnections, 1, true, true);
@@ -112,20 +112,21 @@ final class SustainedDosAttackTest {
     }
 
     /** Runs legitimate node requests, admin writes and endpoint changes until the deadline. */
-    private void runWorkload(SimulatedAgentFleet fleet, FabricCluster cluster, ControlClient admin, long deadline) {
+    private void runWorkload(
+            SimulatedAgentFleet fleet, FabricCluster cluster, ControlPlaneClient admin, long deadline) {
         LatencySeries reusedConnection = report.series("node request, reused connection");
         LatencySeries newConnection = report.series("node request, new connection");
         LatencySeries writeLatency = report.series("admin write");
         LatencySeries acknowledged = report.series("endpoint change: request to acknowledgment");
         LatencySeries propagation = report.series("endpoint change: request to delivery at each agent");
-        JoinedNode node = fleet.agents().get(0).joinedNode();
-        ControlClient client = new ControlClient(node.tls(), cluster.apiAddresses(), null);
+        SimulatedNodeCredentials node = fleet.agents().get(0).joinedNode();
+        ControlPlaneClient client = new ControlPlaneClient(node.tls(), cluster.apiAddresses(), null);
         long nextWrite = System.nanoTime();
         while (System.nanoTime() < deadline) {
             // Pause to stay below the per-node rate limit.
             LockSupport.parkNanos(PAUSE_NANOS);
             fetchNetmap(client, reusedConnection);
-            fetchNetmap(new ControlClient(node.tls(), cluster.apiAddresses(), null), newConnection);
+            fetchNetmap(new ControlPlaneClient(node.tls(), cluster.apiAddresses(), null), newConnection);
             if (System.nanoTime() >= nextWrite) {
                 nextWrite = System.nanoTime() + WRITE_INTERVAL_NANOS;
                 String requestId = "decision-" + UUID.randomUUID();
@@ -141,13 +142,13 @@ final class SustainedDosAttackTest {
         report.addHeadline("admin writes", writeRequestIds.size(), "");
     }
 
-    private static void fetchNetmap(ControlClient client, LatencySeries series) {
+    private static void fetchNetmap(ControlPlaneClient client, LatencySeries series) {
         long start = System.nanoTime();
         client.call("GET", "/v1/netmap", null, String.class);
         series.recordSince(start);
     }
 
-    private Set<String> unauditedWrites(ControlClient admin) {
+    private Set<String> unauditedWrites(ControlPlaneClient admin) {
         Set<String> missing = new HashSet<>(writeRequestIds);
         long cursor = 0;
         JsonNode items;

@@ -2,8 +2,8 @@ package io.wgfabric.scale.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
@@ -43,13 +43,13 @@ final class ConcurrentJoinDriver {
         }
     }
 
-    private final List<ControlClient> managers;
+    private final List<ControlPlaneClient> managers;
     private final int triggerStep;
     private final Runnable fault;
     private final AtomicInteger steps = new AtomicInteger();
 
     /** Creates a driver that injects {@code fault} once started plus finished joins reach {@code triggerStep}. */
-    ConcurrentJoinDriver(List<ControlClient> managers, int triggerStep, Runnable fault) {
+    ConcurrentJoinDriver(List<ControlPlaneClient> managers, int triggerStep, Runnable fault) {
         this.managers = managers;
         this.triggerStep = triggerStep;
         this.fault = fault;
@@ -104,7 +104,7 @@ final class ConcurrentJoinDriver {
                 JoinResponse response = managers.get((nodeIndex + attempt) % managers.size())
                         .call("POST", "/v1/join", request, JoinResponse.class);
                 return new JoinResult(auditRequestId, response.node().id().text(), indeterminateAttempts);
-            } catch (ControlException e) {
+            } catch (ControlPlaneException e) {
                 if (e.isRejection()) {
                     return new JoinResult(auditRequestId, e.slug(), indeterminateAttempts);
                 }

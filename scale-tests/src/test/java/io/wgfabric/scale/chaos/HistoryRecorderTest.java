@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.scale.chaos.ChaosWriteOperations.CreateToken;
+import io.wgfabric.scale.chaos.ChaosWriteOperations.JoinNode;
 import io.wgfabric.scale.chaos.HistoryRecorder.AdmittedNode;
 import io.wgfabric.scale.chaos.HistoryRecorder.CreatedToken;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
-import io.wgfabric.scale.chaos.WriteOperations.CreateToken;
-import io.wgfabric.scale.chaos.WriteOperations.JoinNode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

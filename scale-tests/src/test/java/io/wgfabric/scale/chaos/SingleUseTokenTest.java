@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.PinnedTrustManager;
@@ -84,7 +84,7 @@ class SingleUseTokenTest {
         joinWithForgedToken(leader, tokenText);
         AtomicInteger killCount = new AtomicInteger();
         JoinToken parsed = JoinToken.parseUnverified(tokenText);
-        List<ControlClient> clients = cluster.managers().stream()
+        List<ControlPlaneClient> clients = cluster.managers().stream()
                 .map(manager -> client(manager, parsed))
                 .toList();
         ConcurrentJoinDriver driver = new ConcurrentJoinDriver(clients, killStep, () -> {
@@ -124,8 +124,8 @@ class SingleUseTokenTest {
                 round, leader.name(), killStep, 2 * JOINS, admitted.get(0), JOINS - 1, retried, millis);
     }
 
-    private static ControlClient client(FabricNode manager, JoinToken token) {
-        return new ControlClient(
+    private static ControlPlaneClient client(FabricNode manager, JoinToken token) {
+        return new ControlPlaneClient(
                 TlsContexts.context(new PinnedTrustManager(token.cluster(), token.pin(), InstantSource.system())),
                 List.of(manager.apiAddress()),
                 null);
@@ -154,12 +154,12 @@ class SingleUseTokenTest {
                 .filter(manager -> manager != leader)
                 .findFirst()
                 .orElseThrow();
-        ControlClient client = client(survivor, JoinToken.parseUnverified(token));
+        ControlPlaneClient client = client(survivor, JoinToken.parseUnverified(token));
         String forged = token.substring(0, token.length() - 20) + "A".repeat(20);
         for (int i = 0; i < FORGED_JOINS; i++) {
             JoinRequest request = ConcurrentJoinDriver.newJoinRequest(forged, KeyPairs.generateP256());
-            ControlException rejection = assertThrows(
-                    ControlException.class, () -> client.call("POST", "/v1/join", request, JoinResponse.class));
+            ControlPlaneException rejection = assertThrows(
+                    ControlPlaneException.class, () -> client.call("POST", "/v1/join", request, JoinResponse.class));
             assertEquals("token-malformed", rejection.slug());
         }
     }

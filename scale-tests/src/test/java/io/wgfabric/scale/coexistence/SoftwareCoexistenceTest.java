@@ -13,9 +13,9 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.RestClient;
 import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ExternalCommands;
-import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -97,10 +97,10 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
                 "node and subnet must be reachable before the software starts");
         installCleartextCounter(host, node);
         long cleartextBefore = cleartextPackets(host);
-        PingStream nodePings = observer.startPing(node.v4(), PING_INTERVAL)
+        ContinuousPing nodePings = observer.startPing(node.v4(), PING_INTERVAL)
                 .and(observer.startPing(secondAddress, PING_INTERVAL))
                 .and(node.startPing(observer.v4(), PING_INTERVAL));
-        PingStream subnetPings = observer.startPing(printer, PING_INTERVAL);
+        ContinuousPing subnetPings = observer.startPing(printer, PING_INTERVAL);
 
         String exports = "export LAB=%s SELF=%s VPN=%s WEB=%s POOL=%s\n"
                 .formatted(host.disk(), host.address(), vpnServer.address(), web.address(), POOL);
@@ -131,7 +131,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
         FabricNode clone = cluster.createNode(Role.PEER, addHost("clone"));
         long cleartextBefore = cleartextPackets(node.host());
         clone.host().sh("cp -a $1 $2", node.host().dataDirectory(), clone.host().dataDirectory());
-        PingStream pings = observer.startPing(node.v4(), PING_INTERVAL);
+        ContinuousPing pings = observer.startPing(node.v4(), PING_INTERVAL);
         clone.restart();
         Duration detectionTime = await(
                 "doctor to report the clone on both hosts",

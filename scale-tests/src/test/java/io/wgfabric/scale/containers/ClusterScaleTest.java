@@ -14,7 +14,7 @@ import io.wgfabric.simulation.cluster.JoinTimings;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.MeshReachability;
 import io.wgfabric.simulation.lab.LabScenarios;
-import io.wgfabric.simulation.machine.PingStream;
+import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -143,7 +143,7 @@ final class ClusterScaleTest {
     void peersJoinWhileLeaderIsDown() {
         FabricNode source = cluster.peers().get(0);
         FabricNode target = cluster.peers().get(1);
-        try (PingStream pings = LabScenarios.startTraffic(source, target)) {
+        try (ContinuousPing pings = LabScenarios.startTraffic(source, target)) {
             pings.awaitReplies(1);
             Duration start = report.elapsed();
             cluster.createToken(Role.PEER, 1);
@@ -209,7 +209,7 @@ final class ClusterScaleTest {
     void keyRotationLosesNoPackets() {
         FabricNode target = cluster.peers().get(REPEATS);
         for (FabricNode rotated : cluster.peers().subList(0, REPEATS)) {
-            try (PingStream pings = LabScenarios.startTraffic(rotated, target)) {
+            try (ContinuousPing pings = LabScenarios.startTraffic(rotated, target)) {
                 pings.awaitReplies(1);
                 long start = System.nanoTime();
                 report.recordEvent(EventType.ROTATED, rotated.name());

@@ -34,7 +34,7 @@ final class ControlPlaneOutageTest {
     /** The maximum wait for new WireGuard sessions: twice the 15 s after which WireGuard starts a handshake. */
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
 
-    private final FabricCluster cluster = TrafficHarness.sharedCluster();
+    private final FabricCluster cluster = PacketLossTestHarness.sharedCluster();
 
     @Test
     void trafficContinuesWhileAllManagersAreDown() {
@@ -81,7 +81,8 @@ final class ControlPlaneOutageTest {
                     + String.format(Locale.ROOT, recovery, downtimeSeconds, reconnectTime.toMillis() / 1e3)
                     + "at the end of the outage, every pair carried traffic within " + Durations.format(finalCheckTime)
                     + "\nafter the managers restarted, all nodes converged within " + Durations.format(convergenceTime);
-            TrafficHarness.report(String.format(Locale.ROOT, "all managers down for %.0f s", outageSeconds), report);
+            PacketLossTestHarness.report(
+                    String.format(Locale.ROOT, "all managers down for %.0f s", outageSeconds), report);
             assertEquals(
                     List.of(),
                     unaffected.stream().filter(flow -> flow.lost() > 0).toList());

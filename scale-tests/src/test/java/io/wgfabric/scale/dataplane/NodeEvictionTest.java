@@ -126,7 +126,7 @@ final class NodeEvictionTest {
             cluster.restClient().sendWithRetry("POST", nodePath(node) + "/release", null);
             recoveryTimes.add(cluster.awaitMesh().requireComplete().elapsed());
         }
-        TrafficHarness.report(
+        PacketLossTestHarness.report(
                 "quarantine",
                 summarize(quarantineSeconds) + "\ntime from release to full mesh: " + Durations.format(recoveryTimes));
         checkLatency("eviction by quarantine", quarantineSeconds);
@@ -154,7 +154,7 @@ final class NodeEvictionTest {
                     () -> "agent did not log the reason for its removal: " + lastLines);
             table.addRow(node.name(), lastLines.get(lastLines.size() - 1));
         }
-        TrafficHarness.report("removal", summarize(removalSeconds) + "\n" + table);
+        PacketLossTestHarness.report("removal", summarize(removalSeconds) + "\n" + table);
         checkLatency("eviction by removal", removalSeconds);
     }
 
@@ -184,7 +184,7 @@ final class NodeEvictionTest {
             joined.forEach(node -> cluster.restClient().sendWithRetry("DELETE", nodePath(node), null));
             joined.forEach(node -> Await.until("the agent of the removed node to exit", () -> !node.isRunning()));
         }
-        TrafficHarness.report("token revoke --cascade of two nodes, including CLI startup", summarize(seconds));
+        PacketLossTestHarness.report("token revoke --cascade of two nodes, including CLI startup", summarize(seconds));
         checkLatency("eviction by token revocation", seconds);
     }
 }

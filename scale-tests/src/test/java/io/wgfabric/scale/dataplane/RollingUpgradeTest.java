@@ -8,12 +8,12 @@ import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.machine.PingStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -90,7 +90,7 @@ final class RollingUpgradeTest {
             cluster.rotateKeys(rotated);
             cluster.awaitMesh().requireComplete();
             List<FabricNode> others = cluster.peers().subList(1, cluster.peers().size());
-            PingStream rotatedPeerPings = rotated.startPing(others.get(0).v4(), PING_INTERVAL);
+            ContinuousPing rotatedPeerPings = rotated.startPing(others.get(0).v4(), PING_INTERVAL);
             measure("roll back all nodes from the backup", others, () -> {
                 cluster.peers().forEach(node -> switchVersion(node, oldLauncher));
                 restore(managers, oldLauncher, backup, sealingKey);
@@ -103,7 +103,7 @@ final class RollingUpgradeTest {
 
     private static void restartWith(FabricNode node, Path launcher) {
         stop(node);
-        node.local().setCommand(JvmCommands.launcher(launcher.toString(), List.of()));
+        node.local().setCommand(JavaCommandLineBuilder.launcher(launcher.toString(), List.of()));
         node.relaunch();
     }
 
@@ -132,7 +132,7 @@ final class RollingUpgradeTest {
         stop(manager);
         manager.runCli("server", "erase", "--yes");
         manager.wipe();
-        manager.local().setCommand(JvmCommands.launcher(launcher.toString(), List.of()));
+        manager.local().setCommand(JavaCommandLineBuilder.launcher(launcher.toString(), List.of()));
     }
 
     private void join(FabricNode manager) {
@@ -164,10 +164,10 @@ final class RollingUpgradeTest {
     }
 
     private void measure(String step, List<FabricNode> peers, Runnable change) {
-        PingStream pings = IntStream.range(0, peers.size())
+        ContinuousPing pings = IntStream.range(0, peers.size())
                 .mapToObj(i ->
                         peers.get(i).startPing(peers.get((i + 1) % peers.size()).v4(), PING_INTERVAL))
-                .reduce(PingStream::and)
+                .reduce(ContinuousPing::and)
                 .orElseThrow();
         AtomicBoolean done = new AtomicBoolean();
         CompletableFuture<Duration> maxLatency =

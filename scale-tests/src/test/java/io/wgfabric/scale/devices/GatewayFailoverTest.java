@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ParallelTasks;
-import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
@@ -55,8 +55,8 @@ final class GatewayFailoverTest extends NamespaceTestBase {
 
     /** Pings the target from every device during an event and returns the longest outage. */
     private Duration measureOutage(String scenario, Address target, Runnable event) {
-        List<PingStream> flows = devices.stream()
-                .map(device -> new PingStream(device, target, PING_INTERVAL))
+        List<ContinuousPing> flows = devices.stream()
+                .map(device -> new ContinuousPing(device, target, PING_INTERVAL))
                 .toList();
         ParallelTasks.map(flows, flow -> Durations.measure(() -> flow.awaitReplies(3)));
         event.run();

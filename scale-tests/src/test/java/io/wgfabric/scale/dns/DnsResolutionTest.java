@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.io.IOException;
@@ -174,7 +174,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
             Map<String, List<String>> programs = new TreeMap<>();
             programs.put("getent", List.of("getent", "ahostsv4"));
             programs.put("dig", List.of(("dig +short" + server).split(" ", -1)));
-            programs.put("Java", JvmCommands.forMainClass(HostnameLookupMain.class));
+            programs.put("Java", JavaCommandLineBuilder.forMainClass(HostnameLookupMain.class));
             programs.forEach((program, command) -> {
                 long start = System.nanoTime();
                 String output = node.host().sh("\"$@\"", command, names);

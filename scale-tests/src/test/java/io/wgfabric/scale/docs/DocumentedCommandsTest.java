@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.cli.FabricCommand;
+import io.wgfabric.cli.RootCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ final class DocumentedCommandsTest {
     }
 
     private static CommandLine lenientParser() {
-        CommandLine root = FabricCommand.commandLine();
+        CommandLine root = RootCommand.commandLine();
         withSubcommands(root)
                 .forEach(commandLine -> commandLine.getCommandSpec().parser().collectErrors(true));
         return root;
@@ -84,7 +84,7 @@ final class DocumentedCommandsTest {
 
     @Test
     void commandsInDeploymentFilesParse() throws IOException {
-        Set<String> subcommands = FabricCommand.commandLine().getSubcommands().keySet();
+        Set<String> subcommands = RootCommand.commandLine().getSubcommands().keySet();
         List<DocumentedCommand> mentions = new ArrayList<>();
         for (Path file :
                 files("deploy").stream().filter(file -> !isMarkdown(file)).toList()) {
@@ -96,7 +96,7 @@ final class DocumentedCommandsTest {
     @Test
     void helpExamplesParse() {
         List<DocumentedCommand> mentions = new ArrayList<>();
-        for (CommandLine commandLine : withSubcommands(FabricCommand.commandLine())) {
+        for (CommandLine commandLine : withSubcommands(RootCommand.commandLine())) {
             for (String example : commandLine.getCommandSpec().usageMessage().footer()) {
                 mentions.addAll(DocumentedCommand.findIn(
                         "help for " + commandLine.getCommandSpec().qualifiedName(), example.replace("%%", "%"), true));
@@ -108,8 +108,8 @@ final class DocumentedCommandsTest {
     /** Only counts the setup commands in docs/COMPARISON.md; {@code RunbookTest} executes them. */
     @Test
     void comparisonPageCommandCountsAreCorrect() throws IOException {
-        List<String> commands = MarkdownTranscript.read(ROOT.resolve("docs/COMPARISON.md")).entries().stream()
-                .map(MarkdownTranscript.Entry::command)
+        List<String> commands = MarkdownShellTranscript.read(ROOT.resolve("docs/COMPARISON.md")).entries().stream()
+                .map(MarkdownShellTranscript.Entry::command)
                 .toList();
 
         int firstPingIndex = commands.indexOf("ping -c 1 10.120.0.3");

@@ -2,8 +2,8 @@ package io.wgfabric.scale.docs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.scale.docs.MarkdownTranscript.Entry;
-import io.wgfabric.scale.docs.TranscriptRunner.StepResult;
+import io.wgfabric.scale.docs.MarkdownShellTranscript.Entry;
+import io.wgfabric.scale.docs.ShellTranscriptRunner.StepResult;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.IOException;
@@ -59,10 +59,10 @@ final class RunbookTest {
     }
 
     private void runDocument(String name) throws IOException {
-        MarkdownTranscript document = MarkdownTranscript.read(Path.of("..", "docs", name));
+        MarkdownShellTranscript document = MarkdownShellTranscript.read(Path.of("..", "docs", name));
         assertEquals(List.of(), document.orphanedLines(), "code blocks that are not part of any command");
         List<String> failures = new ArrayList<>();
-        try (TranscriptRunner runner = new TranscriptRunner(document.hosts())) {
+        try (ShellTranscriptRunner runner = new ShellTranscriptRunner(document.hosts())) {
             String section = "";
             for (Entry entry : document.entries()) {
                 if (!entry.section().equals(section)) {
@@ -84,7 +84,7 @@ final class RunbookTest {
     }
 
     /** Runs one documented command and describes how its output differs from the document, or returns "". */
-    private String runEntry(TranscriptRunner runner, Entry entry) {
+    private String runEntry(ShellTranscriptRunner runner, Entry entry) {
         StepResult result;
         try {
             result = runner.run(entry);

@@ -2,8 +2,8 @@ package io.wgfabric.scale.docs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.scale.docs.MarkdownTranscript.Entry;
-import io.wgfabric.scale.docs.TranscriptRunner.StepResult;
+import io.wgfabric.scale.docs.MarkdownShellTranscript.Entry;
+import io.wgfabric.scale.docs.ShellTranscriptRunner.StepResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,8 +35,8 @@ final class TerminalScreenshotsTest {
 
     @Test
     void rendersScreenshots() throws IOException {
-        try (TranscriptRunner runner =
-                new TranscriptRunner(List.of("m1", "m2", "m3", "web-1", "web-2", "db-1", "laptop"))) {
+        try (ShellTranscriptRunner runner =
+                new ShellTranscriptRunner(List.of("m1", "m2", "m3", "web-1", "web-2", "db-1", "laptop"))) {
             for (String line : SETUP_COMMANDS) {
                 assertEquals(0, runner.run(Entry.of(line)).status(), line);
             }

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.machine.PingStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,11 +54,11 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
         for (int round = 0; round < ROUNDS; round++) {
             FabricNode blockingNode = round % 2 == 0 ? a : b;
             boolean incoming = round / 2 % 2 == 0;
-            PingStream failoverPings = a.startPing(b.v4(), PING_INTERVAL);
+            ContinuousPing failoverPings = a.startPing(b.v4(), PING_INTERVAL);
             failoverPings.awaitReplies(WARM_UP_REPLIES);
             blockDirectPath(blockingNode, incoming);
             failoverPings.awaitReplies(10);
-            PingStream recoveryPings = a.startPing(b.v4(), PING_INTERVAL);
+            ContinuousPing recoveryPings = a.startPing(b.v4(), PING_INTERVAL);
             outages.add(failoverPings.stop().longestOutage());
             Duration recoveryTime = unblockDirectPath(blockingNode);
             recoveryPings.awaitReplies(30);

@@ -8,8 +8,8 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.time.Duration;
 import java.util.List;
@@ -132,7 +132,7 @@ final class ExitNodeTest extends NamespaceTestBase {
     @Order(3)
     @Test
     void blocksInternetButNotManagersWhileExitNodeIsDown() {
-        PingStream pings = peer.startPing(WEB);
+        ContinuousPing pings = peer.startPing(WEB);
         exitNode.disconnect();
         await("the exit node to be reported offline", () -> hasStatus(exitNode, "offline"));
         peer.kill();

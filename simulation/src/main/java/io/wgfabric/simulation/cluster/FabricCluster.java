@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.core.wire.BuildVersion;
@@ -89,7 +89,7 @@ public final class FabricCluster implements AutoCloseable {
         private boolean routed;
         private boolean tunnels = true;
         Engine engine = Engine.DOCKER;
-        List<String> jvmOptions = JvmCommands.FAST_STARTUP;
+        List<String> jvmOptions = JavaCommandLineBuilder.FAST_STARTUP;
 
         @Nullable Path launcher;
 
@@ -124,7 +124,7 @@ public final class FabricCluster implements AutoCloseable {
             return this;
         }
 
-        /** Sets the nodes' JVM options, by default {@link JvmCommands#FAST_STARTUP}. Not supported for containers. */
+        /** Sets the nodes' JVM options, by default {@link JavaCommandLineBuilder#FAST_STARTUP}. Not supported for containers. */
         public Builder withJvmOptions(List<String> options) {
             jvmOptions = List.copyOf(options);
             return this;
@@ -439,9 +439,9 @@ public final class FabricCluster implements AutoCloseable {
     }
 
     /** Returns an in-process client with the initial admin's credential, for managers that run as plain processes. */
-    public ControlClient adminClient() {
+    public ControlPlaneClient adminClient() {
         try {
-            ControlClient client = ManagerApiClientFactory.forOperator(
+            ControlPlaneClient client = ManagerApiClientFactory.forOperator(
                     node("m1").local().dataDirectory().resolve("operator.json"));
             client.setManagers(apiAddresses());
             return client;

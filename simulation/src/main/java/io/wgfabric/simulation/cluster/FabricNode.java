@@ -4,9 +4,9 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.manager.storage.ServerSettings;
 import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.LocalMachine;
-import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.ProcessResourceUsage;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFiles;
@@ -55,8 +55,8 @@ public final class FabricNode {
         if (machine instanceof LocalMachine local && !isEmbedded()) {
             local.setCommand(
                     config.launcher == null
-                            ? JvmCommands.fabric(config.jvmOptions)
-                            : JvmCommands.launcher(config.launcher.toString(), List.of()));
+                            ? JavaCommandLineBuilder.fabric(config.jvmOptions)
+                            : JavaCommandLineBuilder.launcher(config.launcher.toString(), List.of()));
         }
     }
 
@@ -227,12 +227,12 @@ public final class FabricNode {
         return allowedIps(peer).contains(peer.v4().toPrefix());
     }
 
-    public PingStream startPing(Address target, Duration interval) {
-        return new PingStream(machine, target, interval);
+    public ContinuousPing startPing(Address target, Duration interval) {
+        return new ContinuousPing(machine, target, interval);
     }
 
-    public PingStream startPing(Address target) {
-        return startPing(target, PingStream.DEFAULT_INTERVAL);
+    public ContinuousPing startPing(Address target) {
+        return startPing(target, ContinuousPing.DEFAULT_INTERVAL);
     }
 
     void startJoinTimer(List<Address> targets) {

@@ -68,7 +68,7 @@ public final class RestClient {
         if (machine instanceof NamespaceHost host) {
             LinkFaultInjector.shortenTcpTimeout(host);
         }
-        Process proxy = machine.spawnPiped(JvmCommands.forMainClass(RestProxy.class, credentialFile));
+        Process proxy = machine.spawnPiped(JavaCommandLineBuilder.forMainClass(RestProxy.class, credentialFile));
         out = new PrintStream(proxy.getOutputStream(), true, StandardCharsets.UTF_8);
         Thread reader = new Thread(() -> readResponses(proxy), "rest-replies");
         reader.setDaemon(true);

@@ -5,7 +5,7 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
 import io.wgfabric.simulation.cluster.RestClient.Completion;
 import io.wgfabric.simulation.cluster.RestClient.Request;
 import io.wgfabric.simulation.cluster.RestClient.Response;
@@ -39,12 +39,12 @@ import org.jspecify.annotations.Nullable;
 final class RestProxy {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-    private final OperatorFile operator;
+    private final OperatorCredentialFile operator;
     private final SSLContext tls;
     private final PrintStream out;
     private final Map<String, HttpClient> clients = new ConcurrentHashMap<>();
 
-    private RestProxy(OperatorFile operator, PrintStream out) {
+    private RestProxy(OperatorCredentialFile operator, PrintStream out) {
         this.operator = operator;
         this.out = out;
         tls = TlsContexts.context(new ClusterTrustManager(
@@ -57,7 +57,7 @@ final class RestProxy {
     /** Runs the proxy with the operator credential file that is given as the only argument. */
     public static void main(String[] args) throws IOException {
         PrintStream out = new PrintStream(System.out, false, StandardCharsets.UTF_8);
-        RestProxy proxy = new RestProxy(OperatorFile.read(Path.of(args[0])), out);
+        RestProxy proxy = new RestProxy(OperatorCredentialFile.read(Path.of(args[0])), out);
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             proxy.send(Json.mapper().readValue(line, Request.class));

@@ -72,14 +72,14 @@ public final class LinearizabilityChecker<S, I, O> {
     private record CacheKey<S>(BitSet linearized, S state) {}
 
     private final SequentialModel<S, I, O> model;
-    private final List<Operation<I, O>> operations;
+    private final List<RecordedOperation<I, O>> operations;
     private final Event head;
     private final int completedCount;
 
-    private LinearizabilityChecker(SequentialModel<S, I, O> model, List<Operation<I, O>> history) {
+    private LinearizabilityChecker(SequentialModel<S, I, O> model, List<RecordedOperation<I, O>> history) {
         this.model = model;
         operations = history.stream()
-                .sorted(Comparator.comparingLong(Operation::invoked))
+                .sorted(Comparator.comparingLong(RecordedOperation::invoked))
                 .toList();
         completedCount = (int) operations.stream()
                 .filter(operation -> !operation.isIndeterminate())
@@ -89,7 +89,7 @@ public final class LinearizabilityChecker<S, I, O> {
 
     /** Checks whether a history is linearizable, in at most {@code budget} model steps. */
     public static <S, I, O> LinearizabilityResult<I, O> check(
-            SequentialModel<S, I, O> model, List<? extends Operation<I, O>> history, long budget) {
+            SequentialModel<S, I, O> model, List<? extends RecordedOperation<I, O>> history, long budget) {
         return new LinearizabilityChecker<>(model, List.copyOf(history)).search(budget);
     }
 
@@ -102,7 +102,7 @@ public final class LinearizabilityChecker<S, I, O> {
             Function<? super I, ? extends K> key,
             long budget) {
         Map<K, LinearizabilityResult<I, O>> results = new LinkedHashMap<>();
-        Map<K, List<Operation<I, O>>> partitions = history.partition(key);
+        Map<K, List<RecordedOperation<I, O>>> partitions = history.partition(key);
         partitions.forEach((partitionKey, operations) -> results.put(partitionKey, check(model, operations, budget)));
         return results;
     }
@@ -113,7 +113,7 @@ public final class LinearizabilityChecker<S, I, O> {
     private Event buildEventList() {
         List<TimedEvent> events = new ArrayList<>();
         for (int i = 0; i < operations.size(); i++) {
-            Operation<I, O> operation = operations.get(i);
+            RecordedOperation<I, O> operation = operations.get(i);
             Event returnEvent = operation.isIndeterminate() ? null : new Event(i, true, null);
             events.add(new TimedEvent(operation.invoked(), new Event(i, false, returnEvent)));
             if (returnEvent != null) {
@@ -137,8 +137,8 @@ public final class LinearizabilityChecker<S, I, O> {
         BitSet linearized = new BitSet(operations.size());
         Set<CacheKey<S>> cache = new HashSet<>();
         Deque<Choice<S>> stack = new ArrayDeque<>();
-        List<Operation<I, O>> longestPrefix = List.of();
-        List<Operation<I, O>> stuck = candidates();
+        List<RecordedOperation<I, O>> longestPrefix = List.of();
+        List<RecordedOperation<I, O>> stuck = candidates();
         int linearizedCount = 0;
         long steps = 0;
         Event event = head.next;
@@ -147,7 +147,7 @@ public final class LinearizabilityChecker<S, I, O> {
                 if (steps++ >= budget) {
                     return new Inconclusive<>(budget);
                 }
-                Operation<I, O> operation = operations.get(event.operation);
+                RecordedOperation<I, O> operation = operations.get(event.operation);
                 S nextState = model.step(state, operation.input(), operation.output());
                 if (nextState != null && addIfAbsent(cache, linearized, event.operation, nextState)) {
                     stack.push(new Choice<>(event, state));
@@ -200,15 +200,15 @@ public final class LinearizabilityChecker<S, I, O> {
         invocation.relink();
     }
 
-    private List<Operation<I, O>> order(Deque<Choice<S>> stack) {
-        List<Operation<I, O>> order = new ArrayList<>();
+    private List<RecordedOperation<I, O>> order(Deque<Choice<S>> stack) {
+        List<RecordedOperation<I, O>> order = new ArrayList<>();
         stack.descendingIterator().forEachRemaining(choice -> order.add(operations.get(choice.event().operation)));
         return List.copyOf(order);
     }
 
     /** Returns the remaining operations that were invoked before any remaining operation returned. */
-    private List<Operation<I, O>> candidates() {
-        List<Operation<I, O>> candidates = new ArrayList<>();
+    private List<RecordedOperation<I, O>> candidates() {
+        List<RecordedOperation<I, O>> candidates = new ArrayList<>();
         for (Event event = head.next; event != null && !event.isReturn; event = event.next) {
             candidates.add(operations.get(event.operation));
         }

@@ -6,10 +6,10 @@ import java.util.List;
 public sealed interface LinearizabilityResult<I, O> {
 
     /** A linearizable history and a valid order for it. Unanswered operations that it omits never took effect. */
-    record Linearizable<I, O>(List<Operation<I, O>> order) implements LinearizabilityResult<I, O> {}
+    record Linearizable<I, O>(List<RecordedOperation<I, O>> order) implements LinearizabilityResult<I, O> {}
 
     /** A history that is not linearizable: its longest valid prefix, and the operations of which none can follow. */
-    record NotLinearizable<I, O>(List<Operation<I, O>> order, List<Operation<I, O>> stuck)
+    record NotLinearizable<I, O>(List<RecordedOperation<I, O>> order, List<RecordedOperation<I, O>> stuck)
             implements LinearizabilityResult<I, O> {}
 
     /** The search exhausted its step budget without a result. */

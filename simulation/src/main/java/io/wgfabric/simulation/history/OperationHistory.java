@@ -8,13 +8,13 @@ import java.util.function.Function;
 
 /** An unordered record of the operations that concurrent client processes observed. Thread-safe. */
 public final class OperationHistory<I, O> {
-    private final List<Operation<I, O>> operations = new ArrayList<>();
+    private final List<RecordedOperation<I, O>> operations = new ArrayList<>();
 
-    public synchronized void add(Operation<I, O> operation) {
+    public synchronized void add(RecordedOperation<I, O> operation) {
         operations.add(operation);
     }
 
-    public synchronized List<Operation<I, O>> operations() {
+    public synchronized List<RecordedOperation<I, O>> operations() {
         return List.copyOf(operations);
     }
 
@@ -22,9 +22,9 @@ public final class OperationHistory<I, O> {
      * Groups the operations by key. Independent keys can be checked separately, because a history is linearizable if
      * and only if each object's subhistory is (Herlihy and Wing 1990, theorem 1).
      */
-    public <K> Map<K, List<Operation<I, O>>> partition(Function<? super I, ? extends K> key) {
-        Map<K, List<Operation<I, O>>> partitions = new LinkedHashMap<>();
-        for (Operation<I, O> operation : operations()) {
+    public <K> Map<K, List<RecordedOperation<I, O>>> partition(Function<? super I, ? extends K> key) {
+        Map<K, List<RecordedOperation<I, O>>> partitions = new LinkedHashMap<>();
+        for (RecordedOperation<I, O> operation : operations()) {
             partitions
                     .computeIfAbsent(key.apply(operation.input()), k -> new ArrayList<>())
                     .add(operation);

@@ -2,7 +2,7 @@ package io.wgfabric.simulation.lab;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.cluster.NodeStartupException;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ExternalCommands;
@@ -80,7 +80,7 @@ final class LabRunner {
 
     private String buildImages() {
         console.setActivity("First run only; this takes a few minutes");
-        Path buildScript = Path.of(System.getProperty(JvmCommands.LAUNCHER_PROPERTY, "fabric"))
+        Path buildScript = Path.of(System.getProperty(JavaCommandLineBuilder.LAUNCHER_PROPERTY, "fabric"))
                 .resolveSibling("deploy/images/build");
         ExternalCommands.Result result = ExternalCommands.run(BUILD_TIMEOUT, Map.of(), List.of(buildScript.toString()));
         if (!result.ok()) {
@@ -123,8 +123,8 @@ final class LabRunner {
             console.println("  docker exec " + fabric.id() + "-p1 wg show");
         } else {
             String nsenter = "  nsenter -t " + manager.machine().pid() + " -n -m ";
-            console.println(nsenter + System.getProperty(JvmCommands.LAUNCHER_PROPERTY, "fabric") + " status --data "
-                    + manager.host().dataDirectory());
+            console.println(nsenter + System.getProperty(JavaCommandLineBuilder.LAUNCHER_PROPERTY, "fabric")
+                    + " status --data " + manager.host().dataDirectory());
             console.println(nsenter + "wg show");
         }
         new Semaphore(0).acquireUninterruptibly();

@@ -6,9 +6,9 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.MeshReachability;
 import io.wgfabric.simulation.cluster.NodeStartupException;
+import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestMachine;
 import io.wgfabric.simulation.netns.NamespaceHost;
@@ -277,7 +277,7 @@ public final class LabScenarios {
     }
 
     /** Starts pings in both directions, and raises both nodes' CPU weight so that a busy host does not delay them. */
-    public static PingStream startTraffic(FabricNode first, FabricNode second) {
+    public static ContinuousPing startTraffic(FabricNode first, FabricNode second) {
         first.setCpuWeight(CPU_WEIGHT);
         second.setCpuWeight(CPU_WEIGHT);
         return first.startPing(second.v4()).and(second.startPing(first.v4()));

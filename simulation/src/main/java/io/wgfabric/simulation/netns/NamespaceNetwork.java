@@ -55,7 +55,7 @@ public final class NamespaceNetwork extends TestNetwork {
     /** The router's end of a host's veth pair. */
     private record RouterPort(NamespaceHost router, String name) {}
 
-    private final TestNetworkId id = TestNetworkId.next();
+    private final TestNetworkNamePrefix id = TestNetworkNamePrefix.next();
     private final Topology topology;
     private final NamespaceHost backbone;
     private final Map<NamespaceHost, RouterPort> ports = new HashMap<>();
@@ -82,7 +82,7 @@ public final class NamespaceNetwork extends TestNetwork {
                 return Optional.of("'" + program + "' is not installed");
             }
         }
-        TestNetworkId probe = TestNetworkId.next();
+        TestNetworkNamePrefix probe = TestNetworkNamePrefix.next();
         ExternalCommands.Result result = ExternalCommands.run("ip", "netns", "add", probe.namespace("net"));
         ExternalCommands.run("ip", "netns", "del", probe.namespace("net"));
         return result.ok() ? Optional.empty() : Optional.of("cannot create network namespaces: " + result.reason());
@@ -110,8 +110,8 @@ public final class NamespaceNetwork extends TestNetwork {
 
     /** Removes the test networks left behind by killed processes, and returns their number. */
     static int removeAbandoned() {
-        List<TestNetworkRegistry.AbandonedLab> abandoned = TestNetworkRegistry.abandoned();
-        for (TestNetworkRegistry.AbandonedLab lab : abandoned) {
+        List<TestNetworkRegistry.AbandonedNetwork> abandoned = TestNetworkRegistry.abandoned();
+        for (TestNetworkRegistry.AbandonedNetwork lab : abandoned) {
             NetworkNamespaces.remove(namespaces(lab.id()));
             TestFiles.deleteRecursively(lab.directory());
             TestNetworkRegistry.remove(lab.id());
@@ -119,9 +119,9 @@ public final class NamespaceNetwork extends TestNetwork {
         return abandoned.size();
     }
 
-    private static List<String> namespaces(TestNetworkId id) {
+    private static List<String> namespaces(TestNetworkNamePrefix id) {
         return NetworkNamespaces.list().stream()
-                .filter(name -> TestNetworkId.ofNamespace(name).equals(Optional.of(id)))
+                .filter(name -> TestNetworkNamePrefix.ofNamespace(name).equals(Optional.of(id)))
                 .toList();
     }
 

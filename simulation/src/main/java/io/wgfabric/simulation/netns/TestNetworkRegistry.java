@@ -24,9 +24,9 @@ final class TestNetworkRegistry {
     private TestNetworkRegistry() {}
 
     /** A test network whose owner process has exited. */
-    record AbandonedLab(TestNetworkId id, Path directory) {}
+    record AbandonedNetwork(TestNetworkNamePrefix id, Path directory) {}
 
-    static void add(TestNetworkId id, Path directory) {
+    static void add(TestNetworkNamePrefix id, Path directory) {
         try {
             Files.createDirectories(DIRECTORY);
             Files.writeString(
@@ -38,7 +38,7 @@ final class TestNetworkRegistry {
     }
 
     /** Unregisters a test network, and deletes the registry directory if no other network remains. */
-    static void remove(TestNetworkId id) {
+    static void remove(TestNetworkNamePrefix id) {
         try {
             Files.deleteIfExists(DIRECTORY.resolve(id.toString()));
             if (ids().isEmpty()) {
@@ -52,13 +52,13 @@ final class TestNetworkRegistry {
         }
     }
 
-    static List<AbandonedLab> abandoned() {
-        List<AbandonedLab> labs = new ArrayList<>();
-        for (TestNetworkId id : ids()) {
+    static List<AbandonedNetwork> abandoned() {
+        List<AbandonedNetwork> labs = new ArrayList<>();
+        for (TestNetworkNamePrefix id : ids()) {
             try {
                 List<String> lines = Files.readAllLines(DIRECTORY.resolve(id.toString()));
                 if (lines.size() == 2 && !startTime(id.pid()).equals(Optional.of(lines.get(0)))) {
-                    labs.add(new AbandonedLab(id, Path.of(lines.get(1))));
+                    labs.add(new AbandonedNetwork(id, Path.of(lines.get(1))));
                 }
             } catch (NoSuchFileException e) {
                 // The lab was removed concurrently.
@@ -70,9 +70,9 @@ final class TestNetworkRegistry {
         return labs;
     }
 
-    private static List<TestNetworkId> ids() {
+    private static List<TestNetworkNamePrefix> ids() {
         try (Stream<Path> files = Files.list(DIRECTORY)) {
-            return files.flatMap(file -> TestNetworkId.parse(String.valueOf(file.getFileName())).stream())
+            return files.flatMap(file -> TestNetworkNamePrefix.parse(String.valueOf(file.getFileName())).stream())
                     .toList();
         } catch (NoSuchFileException e) {
             return List.of();

@@ -22,37 +22,38 @@ import org.junit.jupiter.api.Test;
 final class LinearizabilityCheckerTest {
     private static final long BUDGET = 100_000;
 
-    private static Operation<Request, Response> write(String process, long invoked, long returned, long value) {
-        return Operation.of(process, invoked, returned, new Write(value), new WriteResult(true));
+    private static RecordedOperation<Request, Response> write(String process, long invoked, long returned, long value) {
+        return RecordedOperation.of(process, invoked, returned, new Write(value), new WriteResult(true));
     }
 
-    private static Operation<Request, Response> read(String process, long invoked, long returned, long value) {
-        return Operation.of(process, invoked, returned, new Read(), new ReadResult(value));
+    private static RecordedOperation<Request, Response> read(String process, long invoked, long returned, long value) {
+        return RecordedOperation.of(process, invoked, returned, new Read(), new ReadResult(value));
     }
 
-    private static Operation<Request, Response> cas(
+    private static RecordedOperation<Request, Response> cas(
             String process, long invoked, long returned, long expected, long value, boolean succeeded) {
-        return Operation.of(process, invoked, returned, new CompareAndSet(expected, value), new WriteResult(succeeded));
+        return RecordedOperation.of(
+                process, invoked, returned, new CompareAndSet(expected, value), new WriteResult(succeeded));
     }
 
     @SafeVarargs
     @SuppressWarnings("varargs")
-    private static LinearizabilityResult<Request, Response> check(Operation<Request, Response>... history) {
+    private static LinearizabilityResult<Request, Response> check(RecordedOperation<Request, Response>... history) {
         return check(List.of(history), BUDGET);
     }
 
     private static LinearizabilityResult<Request, Response> check(
-            List<Operation<Request, Response>> history, long budget) {
+            List<RecordedOperation<Request, Response>> history, long budget) {
         return LinearizabilityChecker.check(new CasRegisterModel(), history, budget);
     }
 
     @SafeVarargs
-    private static void assertLinearizable(Operation<Request, Response>... history) {
+    private static void assertLinearizable(RecordedOperation<Request, Response>... history) {
         assertInstanceOf(LinearizabilityResult.Linearizable.class, check(history));
     }
 
     @SafeVarargs
-    private static void assertNotLinearizable(Operation<Request, Response>... history) {
+    private static void assertNotLinearizable(RecordedOperation<Request, Response>... history) {
         assertInstanceOf(LinearizabilityResult.NotLinearizable.class, check(history));
     }
 
@@ -80,7 +81,7 @@ final class LinearizabilityCheckerTest {
 
     @Test
     void indeterminateWriteMayTakeEffectLateOrNever() {
-        Operation<Request, Response> timedOutWrite = Operation.indeterminate("a", 0, new Write(7));
+        RecordedOperation<Request, Response> timedOutWrite = RecordedOperation.indeterminate("a", 0, new Write(7));
         assertLinearizable(timedOutWrite, read("b", 1, 2, 0), read("b", 3, 4, 7));
         assertLinearizable(timedOutWrite, read("b", 1, 2, 0), read("b", 3, 4, 0));
     }
@@ -117,12 +118,13 @@ final class LinearizabilityCheckerTest {
 
     @Test
     void rejectsNonMonotonicReadsOfIndeterminateWrite() {
-        assertNotLinearizable(Operation.indeterminate("a", 0, new Write(7)), read("b", 1, 2, 7), read("c", 3, 4, 0));
+        assertNotLinearizable(
+                RecordedOperation.indeterminate("a", 0, new Write(7)), read("b", 1, 2, 7), read("c", 3, 4, 0));
     }
 
     @Test
     void rejectsReadOfIndeterminateWriteBeforeInvocation() {
-        assertNotLinearizable(read("b", 0, 1, 7), Operation.indeterminate("a", 2, new Write(7)));
+        assertNotLinearizable(read("b", 0, 1, 7), RecordedOperation.indeterminate("a", 2, new Write(7)));
     }
 
     @Test
@@ -153,7 +155,7 @@ final class LinearizabilityCheckerTest {
     @Test
     void indeterminateWriteCannotTakeEffectTwice() {
         assertNotLinearizable(
-                Operation.indeterminate("a", 0, new Write(7)),
+                RecordedOperation.indeterminate("a", 0, new Write(7)),
                 read("b", 1, 2, 7),
                 write("c", 3, 4, 8),
                 read("b", 5, 6, 8),
@@ -162,8 +164,8 @@ final class LinearizabilityCheckerTest {
 
     @Test
     void violationReportsLongestPrefixAndBlockedOperations() {
-        Operation<Request, Response> first = write("a", 0, 1, 7);
-        Operation<Request, Response> stale = read("b", 2, 3, 0);
+        RecordedOperation<Request, Response> first = write("a", 0, 1, 7);
+        RecordedOperation<Request, Response> stale = read("b", 2, 3, 0);
         LinearizabilityResult<Request, Response> result = check(first, stale);
         assertEquals(new LinearizabilityResult.NotLinearizable<>(List.of(first), List.of(stale)), result);
     }
@@ -173,11 +175,11 @@ final class LinearizabilityCheckerTest {
         Random random = new Random(5);
         for (int round = 0; round < 200; round++) {
             var result = check(RegisterHistoryGenerator.generate(random, 4, 30), BUDGET);
-            List<Operation<Request, Response>> order =
+            List<RecordedOperation<Request, Response>> order =
                     ((LinearizabilityResult.Linearizable<Request, Response>) result).order();
             CasRegisterModel model = new CasRegisterModel();
             Long state = model.initial();
-            for (Operation<Request, Response> operation : order) {
+            for (RecordedOperation<Request, Response> operation : order) {
                 state = model.step(state, operation.input(), operation.output());
                 assertTrue(state != null, operation.toString());
             }
@@ -186,7 +188,7 @@ final class LinearizabilityCheckerTest {
 
     @Test
     void resultIsInconclusiveWhenBudgetIsExhausted() {
-        List<Operation<Request, Response>> history = new ArrayList<>();
+        List<RecordedOperation<Request, Response>> history = new ArrayList<>();
         for (int i = 1; i <= 40; i++) {
             history.add(write("w" + i, 0, 1_000, i));
         }
@@ -196,16 +198,17 @@ final class LinearizabilityCheckerTest {
 
     @Test
     void checksLongLowConcurrencyHistoryWithinBudget() {
-        List<Operation<Request, Response>> history = RegisterHistoryGenerator.generate(new Random(1), 6, 20_000);
+        List<RecordedOperation<Request, Response>> history =
+                RegisterHistoryGenerator.generate(new Random(1), 6, 20_000);
         assertInstanceOf(LinearizabilityResult.Linearizable.class, check(history, 10_000_000));
     }
 
     @Test
     void checksEachKeyIndependently() {
         OperationHistory<Map.Entry<String, Request>, Response> history = new OperationHistory<>();
-        history.add(Operation.of("a", 0, 1, Map.entry("x", new Write(1)), new WriteResult(true)));
-        history.add(Operation.of("a", 2, 3, Map.entry("y", new Read()), new ReadResult(0)));
-        history.add(Operation.of("b", 4, 5, Map.entry("x", new Read()), new ReadResult(0)));
+        history.add(RecordedOperation.of("a", 0, 1, Map.entry("x", new Write(1)), new WriteResult(true)));
+        history.add(RecordedOperation.of("a", 2, 3, Map.entry("y", new Read()), new ReadResult(0)));
+        history.add(RecordedOperation.of("b", 4, 5, Map.entry("x", new Read()), new ReadResult(0)));
         SequentialModel<Long, Map.Entry<String, Request>, Response> model = new SequentialModel<>() {
             private final CasRegisterModel register = new CasRegisterModel();
 
@@ -227,9 +230,11 @@ final class LinearizabilityCheckerTest {
 
     @Test
     void operationRejectsInconsistentReturnTimeOrOutput() {
-        assertThrows(IllegalArgumentException.class, () -> Operation.of("a", 5, 4, "in", "out"));
-        assertThrows(IllegalArgumentException.class, () -> Operation.of("a", 5, Operation.NEVER, "in", "out"));
-        assertThrows(IllegalArgumentException.class, () -> new Operation<>("a", 5, 6, "in", null));
+        assertThrows(IllegalArgumentException.class, () -> RecordedOperation.of("a", 5, 4, "in", "out"));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> RecordedOperation.of("a", 5, RecordedOperation.NEVER, "in", "out"));
+        assertThrows(IllegalArgumentException.class, () -> new RecordedOperation<>("a", 5, 6, "in", null));
     }
 
     @Test
@@ -237,11 +242,11 @@ final class LinearizabilityCheckerTest {
         Random random = new Random(20_261_123);
         int violations = 0;
         for (int round = 0; round < 4_000; round++) {
-            List<Operation<Request, Response>> history = RegisterHistoryGenerator.generate(random, 3, 6);
+            List<RecordedOperation<Request, Response>> history = RegisterHistoryGenerator.generate(random, 3, 6);
             if (random.nextBoolean()) {
                 history = RegisterHistoryGenerator.mutate(random, history);
             }
-            boolean linearizable = BruteForceChecker.isLinearizable(new CasRegisterModel(), history);
+            boolean linearizable = BruteForceLinearizabilityChecker.isLinearizable(new CasRegisterModel(), history);
             boolean accepted = check(history, BUDGET) instanceof LinearizabilityResult.Linearizable;
             assertEquals(linearizable, accepted, "round " + round + ": " + history);
             violations += linearizable ? 0 : 1;
@@ -254,13 +259,15 @@ final class LinearizabilityCheckerTest {
         Random random = new Random(77);
         int rejected = 0;
         for (int round = 0; round < 500; round++) {
-            List<Operation<Request, Response>> history = RegisterHistoryGenerator.generate(random, 4, 9);
+            List<RecordedOperation<Request, Response>> history = RegisterHistoryGenerator.generate(random, 4, 9);
             assertInstanceOf(LinearizabilityResult.Linearizable.class, check(history, BUDGET));
-            List<Operation<Request, Response>> mutated = RegisterHistoryGenerator.mutate(random, history);
+            List<RecordedOperation<Request, Response>> mutated = RegisterHistoryGenerator.mutate(random, history);
             if (check(mutated, BUDGET) instanceof LinearizabilityResult.NotLinearizable) {
                 rejected++;
             } else {
-                assertTrue(BruteForceChecker.isLinearizable(new CasRegisterModel(), mutated), mutated.toString());
+                assertTrue(
+                        BruteForceLinearizabilityChecker.isLinearizable(new CasRegisterModel(), mutated),
+                        mutated.toString());
             }
         }
         assertTrue(rejected > 250, "only " + rejected + " of 500 mutated histories were rejected");

@@ -18,8 +18,8 @@ final class RegisterHistoryGenerator {
     private RegisterHistoryGenerator() {}
 
     /** Generates a history in which each operation takes effect at a distinct time between invocation and return. */
-    static List<Operation<Request, Response>> generate(Random random, int processes, int count) {
-        List<Operation<Request, Response>> history = new ArrayList<>();
+    static List<RecordedOperation<Request, Response>> generate(Random random, int processes, int count) {
+        List<RecordedOperation<Request, Response>> history = new ArrayList<>();
         long[] idleAt = new long[processes];
         boolean[] crashed = new boolean[processes];
         long value = 0;
@@ -42,10 +42,10 @@ final class RegisterHistoryGenerator {
             String name = "p" + process;
             // One in eight operations gets no response, after which its process may stop.
             if (random.nextInt(8) == 0) {
-                history.add(Operation.indeterminate(name, invoked, request));
+                history.add(RecordedOperation.indeterminate(name, invoked, request));
                 crashed[process] = random.nextInt(3) == 0;
             } else {
-                history.add(Operation.of(name, invoked, returned, request, response));
+                history.add(RecordedOperation.of(name, invoked, returned, request, response));
             }
         }
         return history;
@@ -73,8 +73,9 @@ final class RegisterHistoryGenerator {
         return request instanceof CompareAndSet cas && cas.expected() == value ? cas.value() : value;
     }
 
-    static List<Operation<Request, Response>> mutate(Random random, List<Operation<Request, Response>> history) {
-        List<Operation<Request, Response>> mutated = new ArrayList<>(history);
+    static List<RecordedOperation<Request, Response>> mutate(
+            Random random, List<RecordedOperation<Request, Response>> history) {
+        List<RecordedOperation<Request, Response>> mutated = new ArrayList<>(history);
         List<Integer> mutableIndexes = new ArrayList<>();
         for (int i = 0; i < history.size(); i++) {
             if (!history.get(i).isIndeterminate() && !(history.get(i).input() instanceof Write)) {
@@ -85,7 +86,7 @@ final class RegisterHistoryGenerator {
             return mutated;
         }
         int index = mutableIndexes.get(random.nextInt(mutableIndexes.size()));
-        Operation<Request, Response> original = history.get(index);
+        RecordedOperation<Request, Response> original = history.get(index);
         Response newResponse = original.output() instanceof WriteResult result
                 ? new WriteResult(!result.succeeded())
                 : new ReadResult((original.output() instanceof ReadResult result
@@ -94,7 +95,8 @@ final class RegisterHistoryGenerator {
                         % (VALUES + 1));
         String process = original.process();
         mutated.set(
-                index, Operation.of(process, original.invoked(), original.returned(), original.input(), newResponse));
+                index,
+                RecordedOperation.of(process, original.invoked(), original.returned(), original.input(), newResponse));
         return mutated;
     }
 }

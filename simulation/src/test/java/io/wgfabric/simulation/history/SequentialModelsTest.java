@@ -30,19 +30,19 @@ final class SequentialModelsTest {
     private static final AddressLeaseModel LEASE = new AddressLeaseModel();
     private static final NodeLifecycleModel NODE = new NodeLifecycleModel();
 
-    private static <I, O> Operation<I, O> op(long invoked, long returned, I request, O response) {
-        return Operation.of("p" + invoked, invoked, returned, request, response);
+    private static <I, O> RecordedOperation<I, O> op(long invoked, long returned, I request, O response) {
+        return RecordedOperation.of("p" + invoked, invoked, returned, request, response);
     }
 
     @SafeVarargs
     @SuppressWarnings("varargs")
-    private static <S, I, O> void assertAccepts(SequentialModel<S, I, O> model, Operation<I, O>... history) {
+    private static <S, I, O> void assertAccepts(SequentialModel<S, I, O> model, RecordedOperation<I, O>... history) {
         assertInstanceOf(Linearizable.class, LinearizabilityChecker.check(model, List.of(history), BUDGET));
     }
 
     @SafeVarargs
     @SuppressWarnings("varargs")
-    private static <S, I, O> void assertRejects(SequentialModel<S, I, O> model, Operation<I, O>... history) {
+    private static <S, I, O> void assertRejects(SequentialModel<S, I, O> model, RecordedOperation<I, O>... history) {
         assertInstanceOf(NotLinearizable.class, LinearizabilityChecker.check(model, List.of(history), BUDGET));
     }
 
@@ -115,8 +115,8 @@ final class SequentialModelsTest {
 
     @Test
     void indeterminateTokenUseCountsAtMostOnce() {
-        Operation<JoinTokenModel.Request, JoinTokenModel.Response> timedOutUse =
-                Operation.indeterminate("p", 2, new Use("a"));
+        RecordedOperation<JoinTokenModel.Request, JoinTokenModel.Response> timedOutUse =
+                RecordedOperation.indeterminate("p", 2, new Use("a"));
         assertAccepts(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(0, false)));
         assertAccepts(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(1, false)));
         assertRejects(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(2, false)));
@@ -167,8 +167,8 @@ final class SequentialModelsTest {
 
     @Test
     void nodeRemovalIsPermanent() {
-        Operation<Request, Response> join = op(0, 1, Request.JOIN, Response.OK);
-        Operation<Request, Response> remove = op(2, 10, Request.REMOVE, Response.OK);
+        RecordedOperation<Request, Response> join = op(0, 1, Request.JOIN, Response.OK);
+        RecordedOperation<Request, Response> remove = op(2, 10, Request.REMOVE, Response.OK);
         assertAccepts(NODE, join, remove, op(3, 4, Request.QUARANTINE, Response.OK));
         assertAccepts(NODE, join, remove, op(11, 12, Request.RELEASE, Response.NOT_FOUND));
         assertRejects(NODE, join, remove, op(11, 12, Request.READ, Response.READ_ACTIVE));
@@ -187,8 +187,12 @@ final class SequentialModelsTest {
     @Test
     void sameRequestIdYieldsSameResponse() {
         SequentialModel<String, String, String> model = new IdempotencyModel();
-        Operation<String, String> first = Operation.of("a", 0, 10, "r", "done");
-        assertAccepts(model, first, Operation.of("b", 5, 6, "r", "done"), Operation.indeterminate("c", 7, "r"));
-        assertRejects(model, first, Operation.of("b", 5, 6, "r", "refused"));
+        RecordedOperation<String, String> first = RecordedOperation.of("a", 0, 10, "r", "done");
+        assertAccepts(
+                model,
+                first,
+                RecordedOperation.of("b", 5, 6, "r", "done"),
+                RecordedOperation.indeterminate("c", 7, "r"));
+        assertRejects(model, first, RecordedOperation.of("b", 5, 6, "r", "refused"));
     }
 }

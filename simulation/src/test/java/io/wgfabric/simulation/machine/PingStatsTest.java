@@ -24,8 +24,8 @@ final class PingStatsTest {
                         : "[" + number + "], 64 bytes, 0.045 ms (0.045 avg, 0% loss)")
                 .collect(Collectors.joining("\n10.120.0.5 : ", "10.120.0.5 : ", "\n"));
         assertEquals(
-                new PingStats(sent, lost, PingStream.DEFAULT_INTERVAL.multipliedBy(longestGap)),
-                PingStats.parse(output, PingStream.DEFAULT_INTERVAL),
+                new PingStats(sent, lost, ContinuousPing.DEFAULT_INTERVAL.multipliedBy(longestGap)),
+                PingStats.parse(output, ContinuousPing.DEFAULT_INTERVAL),
                 description);
     }
 }

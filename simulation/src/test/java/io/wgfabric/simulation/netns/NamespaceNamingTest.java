@@ -15,21 +15,21 @@ final class NamespaceNamingTest {
 
     @Test
     void labIdsAreUniqueWithinProcess() {
-        assertNotEquals(TestNetworkId.next(), TestNetworkId.next());
+        assertNotEquals(TestNetworkNamePrefix.next(), TestNetworkNamePrefix.next());
     }
 
     @Test
     void parsesLabIdFromNamespaceName() {
-        TestNetworkId id = new TestNetworkId(4711, 2);
+        TestNetworkNamePrefix id = new TestNetworkNamePrefix(4711, 2);
         assertEquals("fab4711n2-p1", id.namespace("p1"));
-        assertEquals(Optional.of(id), TestNetworkId.ofNamespace("fab4711n2-p1"));
+        assertEquals(Optional.of(id), TestNetworkNamePrefix.ofNamespace("fab4711n2-p1"));
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {"fab4711n2", "fab-p1", "fabric-p1", "fab4711-p1", "cni-4711", "xfab1n1-p1", "fab1n1x-p1", ""})
     void ignoresUnrelatedNamespaces(String namespace) {
-        assertEquals(Optional.empty(), TestNetworkId.ofNamespace(namespace));
+        assertEquals(Optional.empty(), TestNetworkNamePrefix.ofNamespace(namespace));
     }
 
     @Test

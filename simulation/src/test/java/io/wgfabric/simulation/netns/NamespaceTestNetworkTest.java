@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,7 +90,7 @@ final class NamespaceTestNetworkTest {
             NamespaceHost one = network.add("one", ONE.toString());
             NamespaceHost two = network.add("two", TWO.toString());
             one.awaitPing(TWO);
-            try (PingStream pings = new PingStream(one, TWO, Duration.ofMillis(10))) {
+            try (ContinuousPing pings = new ContinuousPing(one, TWO, Duration.ofMillis(10))) {
                 pings.awaitReplies(10);
                 setPingReplies(two, false);
                 Await.sleep(Duration.ofMillis(200));
@@ -110,7 +110,7 @@ final class NamespaceTestNetworkTest {
     @Test
     void removesResourcesOfKilledLab() throws Exception {
         Process owner = new ProcessBuilder("sleep", "1000").start();
-        TestNetworkId labId = new TestNetworkId(owner.pid(), 1);
+        TestNetworkNamePrefix labId = new TestNetworkNamePrefix(owner.pid(), 1);
         Path directory = Files.createTempDirectory("fabric-lab-");
         TestNetworkRegistry.add(labId, directory);
         ExternalCommands.runChecked("ip", "netns", "add", labId.namespace("p1"));

@@ -3,7 +3,7 @@ package io.wgfabric.simulation.simulator;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.replica.StateView;
+import io.wgfabric.core.replica.ReplicatedStateView;
 import io.wgfabric.core.state.model.FabricState;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 final class AgentSimulator {
     private static final int MAX_AGENTS = 3;
 
-    private final FabricWorkload workload;
+    private final StateMachineWorkload workload;
     private final List<SimulatedAgent> agents = new ArrayList<>();
     /** The network configuration that each manager last published since it started. */
     private final Map<String, Netmap> published = new HashMap<>();
 
     private final Map<Long, Netmap> expectedNetmaps = new HashMap<>();
 
-    AgentSimulator(FabricWorkload workload) {
+    AgentSimulator(StateMachineWorkload workload) {
         this.workload = workload;
     }
 
@@ -43,7 +43,7 @@ final class AgentSimulator {
     }
 
     private static @Nullable Netmap netmap(FabricState state) {
-        return Netmap.of(new StateView(state)).orElse(null);
+        return Netmap.of(new ReplicatedStateView(state)).orElse(null);
     }
 
     void runRandomAction(SimulatedCluster cluster, SplittableRandom random) {

@@ -22,7 +22,7 @@ final class LivenessChecker {
     private final SimulatedCluster cluster;
     private final Set<String> connected;
     private final SplittableRandom random;
-    private final FairScheduler scheduler;
+    private final RoundRobinScheduler scheduler;
     private boolean committed;
 
     /** @param connected the members that are up and fully connected */
@@ -30,7 +30,7 @@ final class LivenessChecker {
         this.cluster = cluster;
         this.connected = connected;
         this.random = random;
-        scheduler = new FairScheduler(cluster, random);
+        scheduler = new RoundRobinScheduler(cluster, random);
     }
 
     /** Runs the cluster until a command commits and then, optionally, checks that the leader stays in place. */

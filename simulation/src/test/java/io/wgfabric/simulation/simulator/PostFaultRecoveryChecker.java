@@ -13,11 +13,11 @@ final class PostFaultRecoveryChecker {
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random = new SplittableRandom(1);
-    private final FairScheduler scheduler;
+    private final RoundRobinScheduler scheduler;
 
     PostFaultRecoveryChecker(SimulatedCluster cluster) {
         this.cluster = cluster;
-        scheduler = new FairScheduler(cluster, random);
+        scheduler = new RoundRobinScheduler(cluster, random);
     }
 
     void check() {

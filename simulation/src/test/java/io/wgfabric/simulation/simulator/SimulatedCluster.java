@@ -26,7 +26,7 @@ final class SimulatedCluster {
     private final TreeMap<String, SimulatedRaftMember> members = new TreeMap<>();
     private final Set<String> ids = new TreeSet<>();
     final VoterConfiguration initialVoters;
-    final FabricWorkload workload;
+    final StateMachineWorkload workload;
     final SimulatedClients clients;
     private long now;
     private int crashes;
@@ -40,7 +40,7 @@ final class SimulatedCluster {
         }
         initialVoters = VoterConfiguration.of(voters);
         raftChecker = new RaftSafetyChecker(RaftEntry.configuration(1, 1, initialVoters));
-        workload = new FabricWorkload(() -> SimulatedManagerClock.trueTime(this), raftChecker::hadSingleVoter);
+        workload = new StateMachineWorkload(() -> SimulatedManagerClock.trueTime(this), raftChecker::hadSingleVoter);
         clients = new SimulatedClients(this);
         for (int i = 0; i < profile.members(); i++) {
             addMember();
@@ -74,8 +74,8 @@ final class SimulatedCluster {
 
     SimulatedReplica newReplica(String member) {
         return profile.fullStack()
-                ? new FabricReplica(member, workload, raftChecker)
-                : new HashOnlySimulatedReplica(member, raftChecker);
+                ? new StateMachineReplica(member, workload, raftChecker)
+                : new CommandHashingReplica(member, raftChecker);
     }
 
     long now() {

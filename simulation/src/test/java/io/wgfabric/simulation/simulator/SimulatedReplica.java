@@ -1,10 +1,10 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.core.state.model.FabricState;
 
 /** A replica that exposes its state to the simulator's invariant checkers. */
-interface SimulatedReplica extends Replica {
+interface SimulatedReplica extends ReplicatedStateMachine {
 
     long digest();
 

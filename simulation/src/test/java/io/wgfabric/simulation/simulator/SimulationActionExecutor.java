@@ -3,7 +3,7 @@ package io.wgfabric.simulation.simulator;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
-import io.wgfabric.jgroups.stack.PendingLeaderQuery;
+import io.wgfabric.jgroups.stack.PendingLeaderRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -112,11 +112,11 @@ final class SimulationActionExecutor {
                 remaining.voters().stream().filter(cluster::isIntact).count();
         int minVoters = profile.fullStack() ? 2 : 0; // a single voter would leave only one clock
         if (add && !target.isLost()) {
-            cluster.clients.changeMembership(process, PendingLeaderQuery.Kind.ADD_VOTER, target.id());
+            cluster.clients.changeMembership(process, PendingLeaderRequest.Kind.ADD_VOTER, target.id());
         } else if (!add
                 && intactVoters >= remaining.quorumSize()
                 && remaining.voters().size() >= minVoters) {
-            cluster.clients.changeMembership(process, PendingLeaderQuery.Kind.REMOVE_VOTER, target.id());
+            cluster.clients.changeMembership(process, PendingLeaderRequest.Kind.REMOVE_VOTER, target.id());
         }
     }
 

@@ -15,7 +15,7 @@ import io.wgfabric.api.security.Token;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.state.FabricStateMachine;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.AuditLogHashChain;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.state.model.FabricState;
 import java.time.Duration;
@@ -153,13 +153,13 @@ final class StateMachineInvariantChecker {
 
     private static void checkAuditChain(FabricState before, FabricState after) {
         boolean routine = after.routineAudit().count() > before.routineAudit().count();
-        AuditChain oldChain = routine ? before.routineAudit() : before.audit();
-        AuditChain newChain = routine ? after.routineAudit() : after.audit();
+        AuditLogHashChain oldChain = routine ? before.routineAudit() : before.audit();
+        AuditLogHashChain newChain = routine ? after.routineAudit() : after.audit();
         AuditEntry entry = newChain.entries().lastEntry().getValue();
         if (newChain.count() != oldChain.count() + 1
                 || after.audit().count() + after.routineAudit().count()
                         != before.audit().count() + before.routineAudit().count() + 1
-                || !AuditChain.verify(oldChain.lastHash(), entry)
+                || !AuditLogHashChain.verify(oldChain.lastHash(), entry)
                 || !entry.hash().equals(newChain.lastHash())) {
             throw new InvariantViolationException("audit chain is broken at entry " + entry.number());
         }

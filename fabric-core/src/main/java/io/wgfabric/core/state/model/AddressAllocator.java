@@ -1,9 +1,9 @@
 package io.wgfabric.core.state.model;
 
 import io.wgfabric.api.common.Limits;
-import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
@@ -196,41 +196,42 @@ public record AddressAllocator(
     }
 
     /** Returns an error message if the address can never be allocated, otherwise null. */
-    public @Nullable Message checkAllocatable(Address address) {
+    public @Nullable TemplatedMessage checkAllocatable(Address address) {
         if (isAllocatable(address)) {
             return null;
         }
         return pools.stream().anyMatch(pool -> pool.prefix().contains(address))
-                ? Message.of("address %s is the network or broadcast address of its pool; choose another", address)
-                : Message.of("address %s is not in any address pool; see 'fabric ipam list'", address);
+                ? TemplatedMessage.of(
+                        "address %s is the network or broadcast address of its pool; choose another", address)
+                : TemplatedMessage.of("address %s is not in any address pool; see 'fabric ipam list'", address);
     }
 
     /** Returns why a specific IP address cannot be leased now, or null if it can. The node name may be unknown. */
-    public @Nullable Message checkAvailable(
+    public @Nullable TemplatedMessage checkAvailable(
             Address address, @Nullable NodeName name, @Nullable TokenId token, Instant now) {
-        Message error = checkAllocatable(address);
+        TemplatedMessage error = checkAllocatable(address);
         if (error != null) {
             return error;
         }
         NodeId holder = leases.get(address);
         if (holder != null) {
-            return Message.of("address %s belongs to node %s; choose another", address, holder);
+            return TemplatedMessage.of("address %s belongs to node %s; choose another", address, holder);
         }
         NodeName owner = reserved.get(address);
         if (owner != null) {
             return name == null || name.equals(owner)
                     ? null
-                    : Message.of("address %s is reserved for node %s; choose another", address, owner);
+                    : TemplatedMessage.of("address %s is reserved for node %s; choose another", address, owner);
         }
         AddressHold hold = activeHold(address, now);
         if (hold == null || (token != null && token.equals(hold.token()))) {
             return null;
         }
         return hold.token() != null
-                ? Message.of(
+                ? TemplatedMessage.of(
                         "address %s is reserved for token %s until %s; choose another",
                         address, hold.token(), hold.until())
-                : Message.of(
+                : TemplatedMessage.of(
                         "address %s was recently released and is in cool-down until %s; choose another",
                         address, hold.until());
     }

@@ -39,8 +39,8 @@ public record FabricState(
         TreePMap<TokenId, Token> tokens,
         AddressAllocator addresses,
         IdempotencyTable requests,
-        AuditChain audit,
-        AuditChain routineAudit) {
+        AuditLogHashChain audit,
+        AuditLogHashChain routineAudit) {
 
     /** The cluster's encrypted private keys and public keys by name, and the versions of all rotated keys. */
     public record Keyring(
@@ -64,8 +64,8 @@ public record FabricState(
                 TreePMap.empty(),
                 AddressAllocator.empty(),
                 IdempotencyTable.empty(),
-                AuditChain.empty(),
-                AuditChain.empty());
+                AuditLogHashChain.empty(),
+                AuditLogHashChain.empty());
     }
 
     /** Returns all managers, whether or not they are voters yet, ordered by ID. */

@@ -14,7 +14,7 @@ import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.manager.RejectionAggregator;
+import io.wgfabric.core.manager.RejectedRequestAggregator;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore.SessionOwner;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
@@ -70,7 +70,7 @@ public final class AuthFilter {
 
     private final Fabric fabric;
     private final ClusterTrustManager trust;
-    private final RejectionAggregator rejections;
+    private final RejectedRequestAggregator rejections;
     private final InstantSource clock;
     private final RateLimiter anonymousLimiter;
     private final RateLimiter nodeLimiter = new RateLimiter(System::nanoTime, NODE_BURST, NODE_PER_SECOND);
@@ -86,7 +86,7 @@ public final class AuthFilter {
     public AuthFilter(
             Fabric fabric,
             ClusterTrustManager trust,
-            RejectionAggregator rejections,
+            RejectedRequestAggregator rejections,
             RateLimiter anonymousLimiter,
             WebUiSessionStore sessions,
             OidcAuthenticator oidc,
@@ -218,11 +218,11 @@ public final class AuthFilter {
         Instant now = clock.instant();
         if (now.isAfter(expires)
                 && !now.isAfter(CertificateRenewalPolicy.renewableUntil(certificate, readmittedAt(node)))) {
-            return new ApiCaller.ExpiredMember(node, "expired at " + expires, view.stateVersion(), remoteAddress);
+            return new ApiCaller.ExpiredNode(node, "expired at " + expires, view.stateVersion(), remoteAddress);
         }
         if (CertificateRenewalPolicy.isNotYetValid(certificate, now)) {
             Instant notBefore = certificate.getNotBefore().toInstant();
-            return new ApiCaller.ExpiredMember(
+            return new ApiCaller.ExpiredNode(
                     node, "is not valid until " + notBefore, view.stateVersion(), remoteAddress);
         }
         if (now.isAfter(expires)) {

@@ -6,7 +6,7 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.rest.routing.ApiCaller.ApiUser;
-import io.wgfabric.manager.rest.routing.ApiCaller.ExpiredMember;
+import io.wgfabric.manager.rest.routing.ApiCaller.ExpiredNode;
 import io.wgfabric.manager.rest.routing.ApiCaller.Member;
 import io.wgfabric.manager.rest.routing.ApiCaller.RemovedMember;
 import java.net.InetAddress;
@@ -55,7 +55,7 @@ public enum AccessRequirement {
             case RENEWING ->
                 ITSELF.allows(caller, pathNode)
                         || (pathNode != null && PENDING.allows(caller, pathNode))
-                        || (caller instanceof ExpiredMember expired
+                        || (caller instanceof ExpiredNode expired
                                 && !expired.node().isQuarantined()
                                 && matchesPath(expired.node(), pathNode));
             case MANAGER ->
@@ -97,14 +97,14 @@ public enum AccessRequirement {
                     (anonymous.reason() == null ? "" : anonymous.reason() + "; ")
                             + "authenticate with a node certificate from this cluster or an operator credential");
         }
-        if (caller instanceof ExpiredMember expired && !expired.node().isQuarantined()) {
+        if (caller instanceof ExpiredNode expired && !expired.node().isQuarantined()) {
             return ProblemDetails.of(
                     401,
                     ProblemType.CERTIFICATE_EXPIRED,
                     "the certificate of node " + expired.node().name() + " " + expired.reason()
                             + "; its agent renews it automatically if the clock is correct");
         }
-        if (caller instanceof ExpiredMember expired) {
+        if (caller instanceof ExpiredNode expired) {
             return quarantined(expired.node(), expired.asOf());
         }
         if (caller instanceof RemovedMember removed) {

@@ -58,7 +58,7 @@ public sealed interface ApiCaller {
      *
      * @param reason phrased to follow "the certificate"
      */
-    record ExpiredMember(Node node, String reason, StateVersion asOf, String remoteAddress) implements ApiCaller {
+    record ExpiredNode(Node node, String reason, StateVersion asOf, String remoteAddress) implements ApiCaller {
         @Override
         public Actor actor() {
             throw new IllegalStateException("node with an expired or not yet valid certificate cannot submit commands");

@@ -9,7 +9,7 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.Page;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper.ReadResult;
+import io.wgfabric.manager.rest.routing.AsyncResponder.ReadResult;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -24,7 +24,7 @@ public final class NetmapStream {
     private final Instant expires;
     private final int caGeneration;
     private final RestResponse.StreamOutput output;
-    private final NetmapStreamProber prober;
+    private final NetmapStreamKeepalive prober;
     private final Executor writers;
     private final LongConsumer onUpdateSent;
     private final Consumer<NetmapStream> onEnd;
@@ -74,7 +74,7 @@ public final class NetmapStream {
         this.expires = expires;
         this.caGeneration = caGeneration;
         this.output = output;
-        prober = new NetmapStreamProber(output::probe);
+        prober = new NetmapStreamKeepalive(output::probe);
         this.writers = writers;
         this.onUpdateSent = onUpdateSent;
         this.onEnd = onEnd;
@@ -84,7 +84,7 @@ public final class NetmapStream {
         return node;
     }
 
-    public NetmapStreamProber prober() {
+    public NetmapStreamKeepalive prober() {
         return prober;
     }
 

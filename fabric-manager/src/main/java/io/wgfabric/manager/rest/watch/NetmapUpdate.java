@@ -33,7 +33,7 @@ public final class NetmapUpdate {
 
     /** All deltas after a revision, concatenated for a single write. */
     @SuppressWarnings("ArrayRecordComponent")
-    private record JoinedDeltas(Revision previous, byte[] bytes) {}
+    private record ConcatenatedDeltas(Revision previous, byte[] bytes) {}
 
     /** A stream message that contains a full netmap and the deltas that follow it. */
     private record FullNetmapMessage(String netmap, List<String> deltas) {}
@@ -42,7 +42,7 @@ public final class NetmapUpdate {
     private volatile @Nullable EncodedUpdate full;
 
     /** The most recently concatenated netmap deltas, cached because most streams need the same ones. */
-    private volatile @Nullable JoinedDeltas joined;
+    private volatile @Nullable ConcatenatedDeltas joined;
 
     public NetmapUpdate(PublishedNetmap published) {
         this.published = published;
@@ -84,11 +84,11 @@ public final class NetmapUpdate {
         if (missed.size() == 1) {
             return first.line();
         }
-        JoinedDeltas cached = joined;
+        ConcatenatedDeltas cached = joined;
         if (cached == null || !cached.previous().equals(first.previous())) {
             ByteArrayOutputStream buffer = new ByteArrayOutputStream();
             missed.forEach(delta -> buffer.writeBytes(delta.line()));
-            cached = new JoinedDeltas(first.previous(), buffer.toByteArray());
+            cached = new ConcatenatedDeltas(first.previous(), buffer.toByteArray());
             joined = cached;
         }
         return cached.bytes();

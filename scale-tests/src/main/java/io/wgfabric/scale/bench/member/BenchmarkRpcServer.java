@@ -22,7 +22,7 @@ public final class BenchmarkRpcServer {
     public interface LogBackend {
         CompletionStage<byte[]> append(byte[] command) throws Exception;
 
-        /** Returns a status line that starts with the member's Raft role, as {@code WriteProbeLog} parses it. */
+        /** Returns a status line that starts with the member's Raft role, as {@code WriteAvailabilityLog} parses it. */
         String status();
 
         CompletionStage<Void> addVoter(String member);

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.bench.member;
 
 import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.JGroupsLog;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -19,7 +19,7 @@ public final class FabricRaftMemberMain {
     private FabricRaftMemberMain() {}
 
     /** A state machine that only counts commands, so that benchmarks measure the log alone. */
-    static final class CounterReplica implements Replica {
+    static final class CounterReplica implements ReplicatedStateMachine {
         private long count;
 
         @Override

@@ -1,0 +1,80 @@
+package io.wgfabric.examples;
+
+import io.wgfabric.api.RejectedException;
+import io.wgfabric.api.UnavailableException;
+import io.wgfabric.manager.EmbeddedManager;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestHeader;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
+
+/**
+ * An example edge box shop that embeds a manager in Spring Boot. It has the same routes as {@link JdkHttpsServerExample}.
+ * Spring discovers the library's Jackson module automatically.
+ */
+@SpringBootConfiguration(proxyBeanMethods = false)
+@EnableAutoConfiguration
+@Import({TomcatFabricConfiguration.class, SpringBootExample.CustomerController.class})
+public class SpringBootExample {
+    public static void main(String[] arguments) {
+        var unused = SpringApplication.run(SpringBootExample.class, arguments)
+                .getBean(EmbeddedManager.class)
+                .ready()
+                .thenRun(() -> System.out.println("Shop is ready."));
+    }
+
+    /** Starts the embedded manager, which Spring closes on shutdown. */
+    @Bean
+    EmbeddedManager manager() {
+        return CustomerProvisioningService.startManager();
+    }
+
+    @RestController
+    static class CustomerController {
+        private final CustomerProvisioningService shop;
+
+        CustomerController(EmbeddedManager manager) {
+            shop = new CustomerProvisioningService(manager::fabric, CustomerProvisioningService.requireEnv("SHOP_KEY"));
+        }
+
+        @PostMapping("/customers/{customer}/orders/{order}/{boxes}")
+        CompletionStage<String> sell(
+                @RequestHeader(CustomerProvisioningService.KEY_HEADER) String key,
+                @PathVariable String customer,
+                @PathVariable String order,
+                @PathVariable int boxes) {
+            return requireStaff(key).sell(customer, order, boxes);
+        }
+
+        @GetMapping("/customers/{customer}/boxes")
+        List<CustomerProvisioningService.BoxSummary> boxes(
+                @RequestHeader(CustomerProvisioningService.KEY_HEADER) String key, @PathVariable String customer) {
+            return requireStaff(key).boxes(customer);
+        }
+
+        private CustomerProvisioningService requireStaff(String key) {
+            if (!shop.isStaff(key)) {
+                throw new ResponseStatusException(HttpStatus.FORBIDDEN, "invalid Shop-Key header");
+            }
+            return shop;
+        }
+
+        @ExceptionHandler({UnavailableException.class, RejectedException.class, IllegalArgumentException.class})
+        ResponseEntity<String> handleError(RuntimeException failure) {
+            return ResponseEntity.status(CustomerProvisioningService.statusOf(failure))
+                    .body(failure.getMessage());
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package io.wgfabric.examples;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ExternalCommands;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
+
+/** Starts an example shop as several processes and calls its staff API with curl. */
+final class ExampleApplicationDriver {
+    private static final String STAFF_KEY = "test staff key";
+
+    /** Disables the JDK server's reverse DNS lookup of each client, because the test network has no DNS server. */
+    private static final String NO_DNS_OPTION = "-Djdk.net.hosts.file=/etc/hosts";
+
+    private ExampleApplicationDriver() {}
+
+    /** Starts the shop; {@code extraEnvironment} gives further variables for the member at an address. */
+    static FabricCluster start(
+            FabricCluster.Builder plan, Class<?> application, Function<Address, List<String>> extraEnvironment) {
+        return plan.withEmbeddedApp("Shop is ready.", (self, members) -> {
+                    String addresses = members.stream().map(Address::toString).collect(Collectors.joining(","));
+                    var jvmOptions = ExternalCommands.args(JavaCommandLineBuilder.FAST_STARTUP, NO_DNS_OPTION);
+                    return ExternalCommands.args(
+                            "env",
+                            "SHOP_MEMBERS=" + addresses,
+                            "SHOP_SECRET=" + "0123456789abcdef".repeat(2),
+                            "SHOP_KEY=" + STAFF_KEY,
+                            extraEnvironment.apply(self.address()),
+                            JavaCommandLineBuilder.forMainClass(jvmOptions, application));
+                })
+                .start();
+    }
+
+    static ExternalCommands.Result request(FabricNode member, String key, String method, String path) {
+        String header = CustomerProvisioningService.KEY_HEADER + ": " + key;
+        String url = "https://" + member.apiAddress() + "/customers/" + path;
+        return member.machine()
+                .run("curl", "-ksS", "--fail-with-body", "--noproxy", "*", "-X", method, "-H", header, url);
+    }
+
+    /** Places an order and retries until it succeeds, as a client would on a 503 during an election. */
+    static String sell(FabricNode member, String customer, String order, int boxes) {
+        return Await.value(
+                member + " accepts the order",
+                () -> Optional.of(request(member, STAFF_KEY, "POST", customer + "/orders/" + order + "/" + boxes))
+                        .filter(ExternalCommands.Result::ok)
+                        .map(ExternalCommands.Result::out));
+    }
+
+    static JsonNode boxes(FabricNode member, String customer) {
+        return Json.mapper()
+                .readTree(request(member, STAFF_KEY, "GET", customer + "/boxes").out());
+    }
+}

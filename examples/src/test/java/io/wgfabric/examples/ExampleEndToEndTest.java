@@ -1,0 +1,122 @@
+package io.wgfabric.examples;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ContinuousPing;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.ParallelTasks;
+import io.wgfabric.simulation.machine.PingStats;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the example shop with three server processes and real agents in network namespaces. Requires root. */
+@Tag("embedding")
+class ExampleEndToEndTest {
+    /** The number of edge boxes that each of the two test customers orders. */
+    private static final int BOXES = Integer.getInteger("boxes", 10);
+
+    @ParameterizedTest
+    @ValueSource(classes = {JdkHttpsServerExample.class, SpringBootExample.class})
+    void boxesJoinRotateKeysAndSurviveShopOutage(Class<?> application) {
+        try (FabricCluster shop = ExampleApplicationDriver.start(
+                FabricCluster.of(3, 0).withRoutedNetwork(), application, self -> List.of())) {
+            List<FabricNode> acme = join(shop, "acme");
+            List<FabricNode> globex = join(shop, "globex");
+            assertIsolated(acme, globex);
+            assertIsolated(globex, acme);
+            assertLosslessRotation(acme.get(0), acme.get(1), "with all three managers running");
+            for (FabricNode member : shop.managers()) {
+                member.kill();
+                FabricNode other = shop.manager();
+                Runnable order = () -> ExampleApplicationDriver.sell(other, "acme", "without-" + member, 1);
+                report("time to commit an order without " + member, Durations.measure(order));
+                assertConnected(globex);
+                String token = ExampleApplicationDriver.sell(other, "globex", "late-" + member, 1);
+                FabricNode lateBox = shop.addPeer(new JoinToken("late", token), List.of());
+                Address target = globex.get(0).v4();
+                report(
+                        "time until a new box reaches another box",
+                        lateBox.machine().awaitPing(target));
+                member.restart();
+            }
+            shop.managers().forEach(FabricNode::kill);
+            assertIsolated(acme, globex);
+            report("time to restart all managers", Durations.measure(() -> shop.restart(shop.managers())));
+            awaitAllHubs(acme);
+            assertLosslessRotation(acme.get(1), acme.get(0), "after the restart");
+            assertIsolated(globex, acme);
+            assertEquals(
+                    BOXES,
+                    ExampleApplicationDriver.boxes(shop.manager(), "acme").size());
+        }
+    }
+
+    private static void report(String label, Object measurement) {
+        System.out.println(label + ": " + measurement);
+    }
+
+    private static List<FabricNode> join(FabricCluster shop, String customer) {
+        JoinToken token =
+                new JoinToken(customer, ExampleApplicationDriver.sell(shop.manager(), customer, customer, BOXES));
+        return IntStream.range(0, BOXES)
+                .mapToObj(number -> shop.addPeer(token, List.of()))
+                .toList();
+    }
+
+    private static void assertIsolated(List<FabricNode> tenantBoxes, List<FabricNode> foreignBoxes) {
+        List<Address> foreignAddresses =
+                foreignBoxes.stream().map(FabricNode::v4).toList();
+        assertConnected(tenantBoxes);
+        ParallelTasks.map(tenantBoxes, box -> {
+            assertEquals(Set.copyOf(foreignAddresses), box.machine().unreachable(foreignAddresses));
+            String status = box.runCli("peer", "status", "-o", "json").toString();
+            foreignBoxes.forEach(other -> assertFalse(status.contains("\"" + other.name() + "\""), status));
+            return box;
+        });
+    }
+
+    private static void assertConnected(List<FabricNode> tenantBoxes) {
+        List<Address> addresses = tenantBoxes.stream().map(FabricNode::v4).toList();
+        ParallelTasks.map(
+                tenantBoxes,
+                box -> Await.until(
+                        box + " reaches all boxes of its tenant",
+                        () -> box.machine().unreachable(addresses).isEmpty()));
+    }
+
+    /** Waits until every box has a session with all hubs, so that reconnecting is not mistaken for rotation loss. */
+    private static void awaitAllHubs(List<FabricNode> boxes) {
+        String countSessions = "wg show wgf0 latest-handshakes | grep -cvw 0 || :";
+        for (FabricNode box : boxes) {
+            Await.until(
+                    box + " has a session with all three hubs",
+                    () -> box.machine().sh(countSessions).equals("3"));
+        }
+        assertConnected(boxes);
+    }
+
+    private static void assertLosslessRotation(FabricNode box, FabricNode other, String phase) {
+        String oldKey = publicKey(box);
+        PingStats count = new ContinuousPing(other.machine(), box.v4(), ContinuousPing.DEFAULT_INTERVAL)
+                .measureDuring(() -> {
+                    box.runCli("peer", "rotate");
+                    Await.until(box + " has a new key", () -> !publicKey(box).equals(oldKey));
+                });
+        report("key rotation " + phase, count);
+        assertEquals(0, count.lost());
+    }
+
+    private static String publicKey(FabricNode box) {
+        return box.machine().runChecked("wg", "show", "wgf0", "public-key").out();
+    }
+}

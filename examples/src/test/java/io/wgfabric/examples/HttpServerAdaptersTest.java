@@ -1,0 +1,169 @@
+package io.wgfabric.examples;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.net.httpserver.HttpsServer;
+import io.javalin.Javalin;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.CertificateRequest;
+import io.wgfabric.javalin.http.FabricPlugin;
+import io.wgfabric.manager.EmbeddedManager;
+import io.wgfabric.manager.http.JdkHttpServerAdapter;
+import io.wgfabric.manager.http.RequestHandler;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.time.InstantSource;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
+import org.springframework.boot.web.server.WebServer;
+
+/** Tests that every HTTP server in which a manager can be mounted supports all requests that an agent makes. */
+@Timeout(120)
+class HttpServerAdaptersTest {
+    private enum ServerType {
+        JDK,
+        TOMCAT,
+        JAVALIN
+    }
+
+    private static AutoCloseable mount(ServerType serverType, EmbeddedManager manager) throws IOException {
+        return switch (serverType) {
+            case JDK -> {
+                HttpsServer server = HttpsServer.create(manager.address(), 0);
+                server.setHttpsConfigurator(
+                        JdkHttpServerAdapter.tls(manager.tls().context()));
+                server.createContext(RequestHandler.API_PREFIX, new JdkHttpServerAdapter(manager.handler()));
+                server.start();
+                yield () -> server.stop(0);
+            }
+            case TOMCAT -> {
+                TomcatServletWebServerFactory factory = new TomcatServletWebServerFactory();
+                new TomcatFabricConfiguration().fabricPort(manager).customize(factory);
+                WebServer server = factory.getWebServer(new TomcatFabricConfiguration().fabricServlet(manager));
+                server.start();
+                yield server::destroy;
+            }
+            case JAVALIN -> {
+                Javalin server = Javalin.create(config -> {
+                            config.registerPlugin(new FabricPlugin(manager));
+                            config.routes.get("/own", context -> context.result("mine"));
+                        })
+                        .start();
+                yield server::stop;
+            }
+        };
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void agentJoinsWatchesAndRenewsCertificate(ServerType serverType, @TempDir Path directory) throws Exception {
+        String self = "127.77.1." + (1 + serverType.name().length());
+        try (EmbeddedManager manager = EmbeddedManager.builder(directory.resolve("m"), List.of(self), "s".repeat(32))
+                .start()) {
+            AutoCloseable server = mount(serverType, manager);
+            try (server) {
+                EmbeddedFabric fabric = manager.ready().join();
+                CreateTokenRequest twoUses =
+                        CreateTokenRequest.builder().uses(2).build();
+                var issued = fabric.tokens().issue(Actor.application("test"), new RequestId("1"), twoUses);
+                String token = issued.toCompletableFuture().join().text();
+                IdentityStore box = FakeCustomerPeer.join(directory, "box-1", token);
+                var ca = box.trustBundle().activeCa();
+                ClusterTrustManager trust =
+                        new ClusterTrustManager(ca, box.identity().cluster(), any -> true, InstantSource.system());
+                TestHttpClient agent =
+                        new TestHttpClient(self, TlsContexts.context(box.tlsKey(), box.certificate(), ca, trust));
+
+                Iterator<String> lines = agent.send("GET", "/v1/watch", "", BodyHandlers.ofLines())
+                        .body()
+                        .iterator();
+                assertTrue(lines.next().startsWith("{\"netmap\""));
+                FakeCustomerPeer.join(directory, "box-2", token);
+                assertTrue(nextUpdate(lines).contains("box-2"));
+
+                Bytes request =
+                        Certificates.createCsr(new KeyPair(box.certificate().getPublicKey(), box.tlsKey()));
+                String renewal = Json.mapper().writeValueAsString(new CertificateRequest(request));
+                assertEquals(200, agent.status("POST", "/v1/nodes/box-1/certificate", renewal));
+                assertEquals(200, agent.status("HEAD", "/v1/status", ""));
+                assertEquals(403, agent.status("GET", "/v1/nodes/box-2", ""));
+                assertEquals(404, agent.status("GET", "/v1/nothing", ""));
+                assertEquals(serverType == ServerType.JAVALIN ? 200 : 404, agent.status("GET", "/own", ""));
+                assertEquals(413, agent.statusOfOversizedJoin());
+                assertEquals(401, new TestHttpClient(self, TlsContexts.context(trust)).status("GET", "/v1/status", ""));
+
+                assertEquals(204, agent.status("DELETE", "/v1/nodes/box-1", ""));
+                assertTrue(nextUpdate(lines).contains("\"gone\""));
+                assertTrue(!lines.hasNext(), "the watch stream should end after the node is removed");
+            }
+        }
+    }
+
+    private static String nextUpdate(Iterator<String> lines) {
+        return Stream.generate(lines::next)
+                .limit(30)
+                .filter(line -> !line.startsWith("{\"ping\""))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private record TestHttpClient(String host, HttpClient http) {
+        TestHttpClient(String host, SSLContext tls) {
+            this(host, HttpClient.newBuilder().sslContext(tls).build());
+        }
+
+        <T> HttpResponse<T> send(String method, String path, String body, HttpResponse.BodyHandler<T> bodyHandler)
+                throws Exception {
+            return http.send(
+                    HttpRequest.newBuilder(URI.create("https://" + host + ":7443" + path))
+                            .method(method, BodyPublishers.ofString(body))
+                            .build(),
+                    bodyHandler);
+        }
+
+        /**
+         * Sends a join request with an oversized body and returns the HTTP status. An HTTP/2 server may reset the
+         * stream after an early response (RFC 9113 section 8.1). The client of Java 17 then sometimes reports the reset
+         * instead of the response, so the request is repeated.
+         */
+        int statusOfOversizedJoin() throws Exception {
+            for (int attempt = 1; ; attempt++) {
+                try {
+                    return status("POST", "/v1/join", "x".repeat(RequestHandler.MAX_BODY_BYTES + 1));
+                } catch (IOException e) {
+                    if (attempt == 10 || !String.valueOf(e.getMessage()).contains("RST_STREAM")) {
+                        throw e;
+                    }
+                }
+            }
+        }
+
+        int status(String method, String path, String body) throws Exception {
+            return send(method, path, body, BodyHandlers.discarding()).statusCode();
+        }
+    }
+}

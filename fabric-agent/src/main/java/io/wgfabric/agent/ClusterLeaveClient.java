@@ -1,0 +1,69 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.agent.dns.DnsConfigurator;
+import io.wgfabric.agent.firewall.FirewallExceptions;
+import io.wgfabric.agent.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.firewall.NftablesFirewall;
+import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
+import io.wgfabric.agent.firewall.PacketFilter;
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.ProblemType;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Set;
+
+/** Permanently removes the local node from its cluster. */
+public final class ClusterLeaveClient {
+    private ClusterLeaveClient() {}
+
+    /**
+     * Removes the node from the cluster, then deletes its interfaces and erases its data directory. A running agent
+     * detects this and exits.
+     *
+     * @throws ControlPlaneException if no manager is reachable, in which case nothing has changed
+     * @throws NetworkConfigException if the interfaces cannot be deleted
+     */
+    public static void leave(NodeStore store) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        NodeId node = identity.node();
+        try {
+            NodeClientFactory.of(store).call("DELETE", "/v1/nodes/" + node, null, Void.class);
+        } catch (ControlPlaneException e) {
+            boolean alreadyRemoved = e.is(ProblemType.NODE_REMOVED) || e.is(Reason.NODE_UNKNOWN);
+            if (!alreadyRemoved) {
+                throw e;
+            }
+        }
+        tearDown(store);
+        store.erase();
+    }
+
+    /** Deletes the node's interfaces and reverts its host configuration without contacting the cluster. */
+    public static void tearDown(NodeStore store) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        String interfaceName = identity.interfaceName();
+        if (interfaceName != null) {
+            WireGuardBackend tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
+            tunnel.tearDown();
+            Set<Integer> ports = new DeviceGateway(store, identity, InstantSource.system()).tearDown();
+            NftablesFirewall firewall = new NftablesFirewall();
+            Set<String> interfaces = WireGuardBackendFactory.allInterfaces(interfaceName);
+            new ForwardingConfigurator(interfaces, store.hostSettings().forwarding(), firewall)
+                    .set(ForwardingConfigurator.Config.NONE);
+            new PacketFilter(firewall, interfaceName, interfaces).apply(null);
+            new DnsConfigurator(interfaceName).clear();
+            new FirewallExceptions(interfaces).apply(List.of(), false);
+            RouteConfig noRoutes = RouteConfig.empty(ports);
+            tunnel.applyRouting(noRoutes);
+            new OverlayTrafficLeakGuard(firewall, interfaceName).apply(noRoutes);
+        }
+    }
+}

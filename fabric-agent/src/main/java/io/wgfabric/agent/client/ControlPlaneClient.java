@@ -1,0 +1,393 @@
+package io.wgfabric.agent.client;
+
+import io.wgfabric.core.codec.JsonRecordCodec;
+import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.core.wire.ProblemType;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+
+/**
+ * Client for the manager API that fails over between managers. Sends JSON over HTTP/2 and TLS 1.3, and tries the
+ * manager that last responded first. Thread-safe; calls block.
+ */
+public final class ControlPlaneClient {
+    /**
+     * How long the client uses the longer connect timeout after a timeout. Abandoned TLS handshakes cost the manager
+     * CPU, so agents that reconnect together with short timeouts would keep it busy without progress.
+     */
+    private static final Duration SLOW_MODE_DURATION = Duration.ofSeconds(30);
+
+    /** The response timeout, which exceeds the time that a manager waits for the cluster to commit. */
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(12);
+
+    /** How long a call is retried while managers are temporarily unable to commit. Longer than an election takes. */
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(6);
+
+    /** How long a call is retried if a user or program is waiting for it and it would otherwise be lost. */
+    private static final Duration LONG_RETRY_TIMEOUT = Duration.ofMinutes(1);
+
+    /** The response header that lists all managers for an operator, as comma-separated {@code HOST:PORT} values. */
+    public static final String MANAGERS_HEADER = "Fabric-Managers";
+
+    private static final Duration RETRY_DELAY = Duration.ofMillis(250);
+
+    private static final int MAX_RESPONSE_BYTES = 64 << 20;
+
+    private final ManagerAddressList managers;
+    private volatile HttpClientPool clients;
+
+    /** The {@link System#nanoTime} of the last connect timeout that left no manager reachable. */
+    private volatile @Nullable Long slowSince;
+
+    private final @Nullable String bearer;
+    private volatile String advertisedManagers = "";
+
+    /** The manager that served the latest {@link #openStream}, or empty before the first call. */
+    private volatile String streamManager = "";
+
+    /** The number of failed {@link #sendToSecondary} requests. Each failure moves on to the next manager. */
+    private final AtomicInteger secondaryFailures = new AtomicInteger();
+
+    /**
+     * Creates a client that tries the given managers in order.
+     *
+     * @param managers at least one {@code HOST:PORT}
+     * @param bearer an operator credential, or null if the client presents a certificate or needs no credential
+     */
+    public ControlPlaneClient(SSLContext tls, List<String> managers, @Nullable String bearer) {
+        this(new HttpClientPool(() -> tls), managers, bearer);
+    }
+
+    public ControlPlaneClient(HttpClientPool clients, List<String> managers, @Nullable String bearer) {
+        this.clients = clients;
+        this.managers = new ManagerAddressList(managers);
+        this.bearer = bearer;
+    }
+
+    /** Returns a client for a single manager. It keeps presenting the current certificate. */
+    public ControlPlaneClient forManagers(String manager) {
+        return forManagers(List.of(manager));
+    }
+
+    /** Returns a client that shares this client's connections and tries the given managers in order. */
+    public ControlPlaneClient forManagers(List<String> addresses) {
+        return new ControlPlaneClient(clients, addresses, bearer);
+    }
+
+    /**
+     * Replaces the TLS context for subsequent requests. Existing connections and sessions are not reused, but an open
+     * stream continues until it is closed.
+     */
+    public void setTls(SSLContext newTls) {
+        clients = new HttpClientPool(() -> newTls);
+    }
+
+    private boolean isSlow() {
+        Long since = slowSince;
+        return since != null && System.nanoTime() - since < SLOW_MODE_DURATION.toNanos();
+    }
+
+    /** Records a connect timeout, if any, and returns whether to retry with the long timeout. */
+    private boolean shouldRetryWithLongTimeout(boolean longTimeout, boolean timedOut) {
+        if (timedOut) {
+            slowSince = System.nanoTime();
+        }
+        return timedOut && !longTimeout;
+    }
+
+    /** Discards the current connections, which have become unresponsive. Subsequent requests open new ones. */
+    public void reconnect() {
+        clients.discardAll();
+    }
+
+    /** Sets the manager addresses in the order in which they are tried. */
+    public void setManagers(List<String> newManagers) {
+        managers.setUnderlay(newManagers);
+    }
+
+    public List<String> managers() {
+        return managers.underlay();
+    }
+
+    /** Sets the managers' overlay addresses, which are tried when no underlay address responds. */
+    public void setOverlayAddresses(List<String> addresses) {
+        managers.setOverlay(addresses);
+    }
+
+    /** Sends a request with a new request ID, trying each manager until one returns a definite result. */
+    public <T> T call(String method, String path, @Nullable Object body, Class<T> responseType) {
+        return call(method, path, body, responseType, UUID.randomUUID().toString());
+    }
+
+    /**
+     * Sends a request, trying each manager until one returns a definite result. All attempts carry the same request ID.
+     *
+     * @param responseType the response type; {@code String} for the raw text, {@code Void} for none
+     * @throws ControlPlaneException if a manager rejects the request, there is no quorum, no manager can commit within 6 s,
+     *     or no manager accepts a connection (the second attempt waits 8 s for each)
+     */
+    public <T> T call(String method, String path, @Nullable Object body, Class<T> responseType, String requestId) {
+        return call(method, path, body, responseType, requestId, RESPONSE_TIMEOUT, RETRY_TIMEOUT);
+    }
+
+    /**
+     * Sends a request and retries for up to a minute while managers accept it but do not respond or have no quorum.
+     * Overloaded managers can take longer to elect a leader than {@link #call} waits.
+     */
+    public <T> T callWithLongRetry(String method, String path, Object body, Class<T> responseType, String requestId) {
+        return call(method, path, body, responseType, requestId, RESPONSE_TIMEOUT, LONG_RETRY_TIMEOUT);
+    }
+
+    /** Sends a time-sensitive request, giving each manager the specified time to respond. */
+    public <T> T call(String method, String path, @Nullable Object body, Class<T> responseType, Duration timeout) {
+        return call(method, path, body, responseType, UUID.randomUUID().toString(), timeout, RETRY_TIMEOUT);
+    }
+
+    /** Sends a request to one manager without retrying. */
+    public <T> T callOnce(
+            String manager,
+            String method,
+            String path,
+            @Nullable Object body,
+            Class<T> responseType,
+            Duration timeout) {
+        String requestId = UUID.randomUUID().toString();
+        return execute(clients.get(false), manager, method, path, body, responseType, requestId, timeout);
+    }
+
+    private <T> T call(
+            String method,
+            String path,
+            @Nullable Object body,
+            Class<T> responseType,
+            String requestId,
+            Duration timeout,
+            Duration retryTimeout) {
+        long deadline = System.nanoTime() + retryTimeout.toNanos();
+        boolean longRetry = retryTimeout.equals(LONG_RETRY_TIMEOUT);
+        boolean longTimeout = isSlow();
+        while (true) {
+            ControlPlaneException retryable = null;
+            boolean giveUp = !longRetry;
+            boolean connectTimedOut = false;
+            ControlPlaneException unreachable = null;
+            for (String manager : managers.inOrder()) {
+                HttpClient client = clients.get(longTimeout);
+                try {
+                    T result = execute(client, manager, method, path, body, responseType, requestId, timeout);
+                    managers.prefer(manager);
+                    return result;
+                } catch (ControlPlaneException e) {
+                    if (e.isRejection()) {
+                        throw e;
+                    }
+                    // A manager reports no quorum only after waiting out an election, so retrying is pointless unless
+                    // another manager responds differently.
+                    giveUp &= e.status() == ControlPlaneException.UNREACHABLE || e.is(ProblemType.NO_MAJORITY);
+                    boolean delivered = e.status() != ControlPlaneException.UNREACHABLE
+                            || (longRetry && e.slug().equals(ControlPlaneException.NO_RESPONSE));
+                    retryable = delivered ? e : retryable;
+                    unreachable = unreachable == null || unreachable.hadNoEffect() ? e : unreachable;
+                    connectTimedOut |= HttpClientPool.isConnectTimeout(e);
+                }
+            }
+            if (retryable == null && shouldRetryWithLongTimeout(longTimeout, connectTimedOut)) {
+                longTimeout = true;
+                continue;
+            }
+            if (retryable == null || giveUp || System.nanoTime() > deadline) {
+                throw Objects.requireNonNull(retryable == null ? unreachable : retryable);
+            }
+            sleepBeforeRetry();
+        }
+    }
+
+    private <T> T execute(
+            HttpClient client,
+            String manager,
+            String method,
+            String path,
+            @Nullable Object body,
+            Class<T> responseType,
+            String requestId,
+            Duration timeout) {
+        RawResponse response;
+        try {
+            response = send(client, manager, request(manager, method, path, body, requestId, timeout));
+        } catch (ControlPlaneException e) {
+            clients.discardOnTimeout(client, e);
+            throw e;
+        }
+        if (response.status() >= 400) {
+            throw ControlPlaneException.fromResponse(manager, response.status(), response.body());
+        }
+        if (responseType == Void.class) {
+            return cast(responseType, null);
+        }
+        if (responseType == String.class) {
+            return responseType.cast(new String(response.body(), StandardCharsets.UTF_8));
+        }
+        try {
+            return JsonRecordCodec.readResponse(response.body(), responseType);
+        } catch (JacksonException e) {
+            throw new ControlPlaneException(
+                    response.status(), "unreadable", "cannot parse the response from manager " + manager, e);
+        }
+    }
+
+    /** Casts a value that is null when the response type is {@code Void}. */
+    @SuppressWarnings("NullAway")
+    private static <T> T cast(Class<T> type, @Nullable Object value) {
+        return type.cast(value);
+    }
+
+    /**
+     * Opens a line-delimited stream, trying the preferred manager first. The caller must close the stream, which also
+     * aborts a blocked read.
+     *
+     * @throws ControlPlaneException if a manager rejects the request, or no manager accepts a connection (the second attempt
+     *     waits 8 s for each)
+     */
+    public InputStream openStream(String path) {
+        boolean longTimeout = isSlow();
+        while (true) {
+            ControlPlaneException lastFailure = null;
+            boolean connectTimedOut = false;
+            for (String manager : managers.inOrder()) {
+                HttpClient client = clients.get(longTimeout);
+                try {
+                    String requestId = UUID.randomUUID().toString();
+                    HttpRequest request = request(manager, path, requestId)
+                            .timeout(RESPONSE_TIMEOUT)
+                            .build();
+                    HttpResponse<InputStream> response = sendForStream(client, manager, request);
+                    managers.prefer(manager);
+                    streamManager = manager;
+                    return response.body();
+                } catch (ControlPlaneException e) {
+                    if (e.isRejection()) {
+                        throw e;
+                    }
+                    clients.discardOnTimeout(client, e);
+                    lastFailure = e;
+                    connectTimedOut |= HttpClientPool.isConnectTimeout(e);
+                }
+            }
+            if (!shouldRetryWithLongTimeout(longTimeout, connectTimedOut)) {
+                throw lastFailure == null
+                        ? new ControlPlaneException(0, "unreachable", "no manager addresses are configured")
+                        : lastFailure;
+            }
+            longTimeout = true;
+        }
+    }
+
+    /** A random ID for this process, which lets managers detect two agents that use the same node identity. */
+    private static final String PROCESS_ID = UUID.randomUUID().toString();
+
+    @SuppressWarnings("ArrayRecordComponent")
+    private record RawResponse(int status, byte[] body) {}
+
+    private HttpRequest.Builder request(String manager, String path, String requestId) {
+        HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create("https://" + manager + path))
+                .header("Idempotency-Key", requestId)
+                .header(Heartbeat.PROGRAM_HEADER, PROCESS_ID);
+        return bearer == null ? builder : builder.header("Authorization", "Bearer " + bearer);
+    }
+
+    /** Returns the manager addresses from the latest {@link #MANAGERS_HEADER}, or an empty list. */
+    public List<String> advertisedManagers() {
+        return advertisedManagers.isEmpty() ? List.of() : List.of(advertisedManagers.split(",", -1));
+    }
+
+    private HttpRequest request(
+            String manager, String method, String path, @Nullable Object body, String requestId, Duration timeout) {
+        var content = body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(JsonRecordCodec.write(body));
+        return request(manager, path, requestId)
+                .timeout(timeout)
+                .header("Content-Type", "application/json")
+                .method(method, content)
+                .build();
+    }
+
+    private RawResponse send(HttpClient client, String manager, HttpRequest request) {
+        try {
+            HttpResponse<InputStream> response = client.send(request, BodyHandlers.ofInputStream());
+            response.headers().firstValue(MANAGERS_HEADER).ifPresent(header -> advertisedManagers = header);
+            try (InputStream body = response.body()) {
+                return new RawResponse(response.statusCode(), body.readNBytes(MAX_RESPONSE_BYTES));
+            }
+        } catch (IOException e) {
+            throw ControlPlaneException.unreachable(manager, e);
+        } catch (InterruptedException e) {
+            throw interrupted(e);
+        }
+    }
+
+    private static HttpResponse<InputStream> sendForStream(HttpClient client, String manager, HttpRequest request) {
+        try {
+            HttpResponse<InputStream> response = client.send(request, BodyHandlers.ofInputStream());
+            if (response.statusCode() >= 400) {
+                try (InputStream body = response.body()) {
+                    throw ControlPlaneException.fromResponse(manager, response.statusCode(), body.readNBytes(1 << 16));
+                }
+            }
+            return response;
+        } catch (IOException e) {
+            throw ControlPlaneException.unreachable(manager, e);
+        } catch (InterruptedException e) {
+            throw interrupted(e);
+        }
+    }
+
+    private static ControlPlaneException interrupted(InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return new ControlPlaneException(
+                ControlPlaneException.UNREACHABLE, "interrupted", "interrupted while waiting for a manager", e);
+    }
+
+    public static void sleepBeforeRetry() {
+        try {
+            Thread.sleep(RETRY_DELAY.toMillis());
+        } catch (InterruptedException e) {
+            throw interrupted(e);
+        }
+    }
+
+    /**
+     * Sends a request asynchronously to a manager other than the preferred one, if there is one.
+     *
+     * @param index selects the manager; keep it stable, because a new connection costs more than the request
+     */
+    public void sendToSecondary(int index, String path, Object body, Duration timeout) {
+        List<String> addresses = managers.underlay();
+        if (addresses.size() > 1) {
+            String secondary = addresses.get(1 + Math.floorMod(index + secondaryFailures.get(), addresses.size() - 1));
+            HttpRequest request =
+                    request(secondary, "POST", path, body, UUID.randomUUID().toString(), timeout);
+            var unused = clients.get(false)
+                    .sendAsync(request, BodyHandlers.discarding())
+                    .whenComplete((response, failure) -> secondaryFailures.addAndGet(failure == null ? 0 : 1));
+        }
+    }
+
+    /** Moves the manager that served the latest stream to the end of the failover order. */
+    public void demoteStreamManager() {
+        managers.demote(streamManager);
+    }
+}

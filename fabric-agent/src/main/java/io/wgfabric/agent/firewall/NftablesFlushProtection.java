@@ -1,0 +1,83 @@
+package io.wgfabric.agent.firewall;
+
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.system.ProcessRunner;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the agent's nftables rules active when another program flushes the ruleset. It holds process-owned copies of
+ * the tables, which survive a flush. A copy (flag {@code owner}, Linux 5.12) keeps the rules active until the original
+ * table is restored. The copies disappear when this process exits; the originals remain. Older kernels and nft versions
+ * get no copies. Not thread-safe.
+ */
+final class NftablesFlushProtection {
+    private static final Logger LOGGER = System.getLogger(NftablesFlushProtection.class.getName());
+    private static final String COPY_SUFFIX = "_held";
+
+    private final ProcessRunner runner;
+    private final Map<String, String> copies = new HashMap<>();
+    private @Nullable Process nft;
+
+    NftablesFlushProtection(ProcessRunner runner) {
+        this.runner = runner;
+    }
+
+    void protect(String table, String rules) {
+        if (nft != null && !nft.isAlive()) {
+            stop();
+        }
+        if (!rules.equals(copies.get(table))) {
+            // Delete the old copy in its own transaction. If nft rejects the new rules, the old copy must not keep
+            // dropping traffic that they allow.
+            String copy = "table inet " + table + COPY_SUFFIX;
+            send("delete " + copy);
+            send(copy + " { flags owner; " + rules.replace("\n", "; ") + "}");
+            copies.put(table, rules);
+        }
+    }
+
+    void delete(String table) {
+        if (copies.remove(table) != null) {
+            send("delete table inet " + table + COPY_SUFFIX);
+        }
+        if (copies.isEmpty()) {
+            stop();
+        }
+    }
+
+    /** Sends one line, which is one transaction, to the nft process. */
+    private void send(String line) {
+        try {
+            Process process = nft;
+            if (process == null) {
+                process = runner.start(List.of("sh", "-c", "exec nft -i >/dev/null 2>&1"));
+                nft = process;
+            }
+            OutputStream stdin = process.getOutputStream();
+            stdin.write((line + "\n").getBytes(StandardCharsets.US_ASCII));
+            stdin.flush();
+        } catch (IOException | NetworkConfigException e) {
+            String message = "Cannot create the copies of the nftables tables that keep the firewall"
+                    + " rules active if another program flushes the ruleset: {0}";
+            LOGGER.log(Level.DEBUG, message, e.getMessage());
+            stop();
+        }
+    }
+
+    /** Stops the nft process, which makes the kernel delete the table copies that the process owns. */
+    void stop() {
+        copies.clear();
+        if (nft != null) {
+            nft.destroy();
+            nft = null;
+        }
+    }
+}

@@ -1,0 +1,125 @@
+package io.wgfabric.api.policy;
+
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import java.util.regex.Pattern;
+
+/**
+ * The source or destination of a rule in an {@link AccessPolicy}. Immutable.
+ *
+ * <table>
+ *   <caption>Selector syntax</caption>
+ *   <tr><td>{@code *}</td><td>every node</td></tr>
+ *   <tr><td>{@code tag:web}</td><td>nodes with this tag</td></tr>
+ *   <tr><td>{@code role:manager}, {@code role:peer}, {@code role:device}</td><td>nodes with this role</td></tr>
+ *   <tr><td>{@code node:db-1}</td><td>the node with this name</td></tr>
+ *   <tr><td>{@code 192.168.7.0/24}, {@code 10.120.0.9}</td><td>nodes and routed subnets in this range</td></tr>
+ *   <tr><td>{@code internet}</td><td>destinations reached through an exit node</td></tr>
+ *   <tr><td>any other word</td><td>the group with this name in the same policy</td></tr>
+ * </table>
+ *
+ * @param value the text after the colon for a tag, role or node; the {@link Prefix} for a network; otherwise the whole
+ *     text
+ */
+public record PolicySelector(Kind kind, String value) implements Comparable<PolicySelector> {
+    public enum Kind {
+        ANY,
+        INTERNET,
+        TAG,
+        ROLE,
+        NODE,
+        NETWORK,
+        GROUP
+    }
+
+    public static final PolicySelector ANY = new PolicySelector(Kind.ANY, "*");
+    public static final PolicySelector INTERNET = new PolicySelector(Kind.INTERNET, "internet");
+
+    private static final Pattern GROUP_NAME_PATTERN = Pattern.compile("[a-z][a-z0-9_-]{0,62}");
+    private static final String MANAGER = "manager";
+
+    /**
+     * Parses a selector such as {@code tag:web} or {@code 192.168.7.0/24}.
+     *
+     * @throws IllegalArgumentException if the text is not a valid selector
+     */
+    public static PolicySelector parse(String text) {
+        if (text.equals(ANY.value)) {
+            return ANY;
+        }
+        if (text.equals(INTERNET.value)) {
+            return INTERNET;
+        }
+        int colon = text.indexOf(':');
+        String value = text.substring(colon + 1);
+        return switch (colon < 0 ? "" : text.substring(0, colon)) {
+            case "tag" ->
+                new PolicySelector(
+                        Kind.TAG, requireValue(text, !value.isBlank() && value.length() <= Limits.MAX_TAG_LENGTH));
+            case "node" -> new PolicySelector(Kind.NODE, new NodeName(value).text());
+            case "role" ->
+                new PolicySelector(
+                        Kind.ROLE,
+                        requireValue(text, value.equals(MANAGER) || value.equals("peer") || value.equals("device")));
+            default ->
+                GROUP_NAME_PATTERN.matcher(text).matches()
+                        ? new PolicySelector(Kind.GROUP, text)
+                        : new PolicySelector(Kind.NETWORK, parseNetwork(text).toString());
+        };
+    }
+
+    private static String requireValue(String text, boolean valid) {
+        if (!valid) {
+            throw invalidFormat();
+        }
+        return text.substring(text.indexOf(':') + 1);
+    }
+
+    private static Prefix parseNetwork(String text) {
+        try {
+            return text.indexOf('/') < 0 ? Address.parse(text).toPrefix() : Prefix.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw invalidFormat();
+        }
+    }
+
+    /** Creates the parse error. It omits the input, which could be a secret entered in the wrong field. */
+    private static IllegalArgumentException invalidFormat() {
+        return new IllegalArgumentException(
+                "invalid selector: expected *, tag:NAME, node:NAME, role:manager, role:peer, role:device,"
+                        + " an IP address, a subnet such as 192.168.7.0/24, internet, or a group name");
+    }
+
+    /** Returns the prefix of a {@link Kind#NETWORK} selector. Must not be called for other kinds. */
+    public Prefix prefix() {
+        return Prefix.parse(value);
+    }
+
+    /** Returns whether a {@link Kind#ROLE} selector matches the given role. Must not be called for other kinds. */
+    public boolean matchesRole(Role role) {
+        return role() == role;
+    }
+
+    @Override
+    public int compareTo(PolicySelector other) {
+        return toString().compareTo(other.toString());
+    }
+
+    @Override
+    public String toString() {
+        return switch (kind) {
+            case TAG -> "tag:" + value;
+            case ROLE -> "role:" + value;
+            case NODE -> "node:" + value;
+            default -> value;
+        };
+    }
+
+    /** Returns the role of a {@link Kind#ROLE} selector. Must not be called for other kinds. */
+    public Role role() {
+        return value.equals(MANAGER) ? Role.MGMT : Role.parse(value);
+    }
+}

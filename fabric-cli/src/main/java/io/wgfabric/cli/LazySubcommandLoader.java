@@ -1,0 +1,68 @@
+package io.wgfabric.cli;
+
+import io.wgfabric.cli.support.Subcommands;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.ServiceLoader;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+
+/**
+ * Builds only the part of the picocli command tree that a command line needs. Loading every command's options takes
+ * longer than most commands run, and an agent would retain them in memory.
+ */
+final class LazySubcommandLoader {
+    private LazySubcommandLoader() {}
+
+    static void addAll(CommandLine parent) {
+        for (Class<?> child : children(parent, true)) {
+            addAll(add(parent, child));
+        }
+    }
+
+    /** Adds the subcommand named by the first argument, or else stubs that suffice for help and suggestions. */
+    static void add(CommandLine parent, List<String> arguments) {
+        List<String> args = DeprecatedCliNames.translate(parent.getCommandSpec(), arguments);
+        for (Class<?> child : children(parent, false)) {
+            if (!args.isEmpty() && names(child).contains(args.get(0))) {
+                add(add(parent, child), args.subList(1, args.size()));
+                return;
+            }
+        }
+        for (Class<?> child : children(parent, true)) {
+            if (names(child).stream().anyMatch(args::contains)) {
+                addAll(add(parent, child));
+            } else {
+                Command annotation = child.getAnnotation(Command.class);
+                CommandSpec stub = CommandSpec.create().name(annotation.name()).aliases(annotation.aliases());
+                stub.usageMessage().description(annotation.description());
+                parent.addSubcommand(stub);
+            }
+        }
+    }
+
+    private static CommandLine add(CommandLine parent, Class<?> child) {
+        CommandLine commandLine = new CommandLine(child);
+        parent.addSubcommand(commandLine);
+        commandLine.getCommandSpec().usageMessage().footerHeading(RootCommand.EXAMPLES_HEADING);
+        DeprecatedCliNames.install(commandLine.getCommandSpec());
+        return commandLine;
+    }
+
+    private static List<Class<?>> children(CommandLine parent, boolean includeProviders) {
+        Subcommands annotation = parent.getCommand().getClass().getAnnotation(Subcommands.class);
+        List<Class<?>> children = new ArrayList<>(annotation == null ? List.of() : List.of(annotation.value()));
+        if (includeProviders && parent.getParent() == null) {
+            ServiceLoader.load(SubcommandProvider.class).forEach(provider -> children.add(provider.command()));
+        }
+        return children;
+    }
+
+    private static List<String> names(Class<?> command) {
+        Command annotation = command.getAnnotation(Command.class);
+        List<String> names = new ArrayList<>(List.of(annotation.aliases()));
+        names.add(annotation.name());
+        return names;
+    }
+}

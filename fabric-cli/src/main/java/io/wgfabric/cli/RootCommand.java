@@ -1,0 +1,196 @@
+package io.wgfabric.cli;
+
+import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.cli.admin.AccessPolicyCommand;
+import io.wgfabric.cli.admin.ApplyCommand;
+import io.wgfabric.cli.admin.AuditCommand;
+import io.wgfabric.cli.admin.BackupCommand;
+import io.wgfabric.cli.admin.CliContextCommand;
+import io.wgfabric.cli.admin.ClusterStatusCommand;
+import io.wgfabric.cli.admin.ClusterTimeCommand;
+import io.wgfabric.cli.admin.DeviceCommand;
+import io.wgfabric.cli.admin.DnsCommand;
+import io.wgfabric.cli.admin.IpamCommand;
+import io.wgfabric.cli.admin.MeshSettingsCommand;
+import io.wgfabric.cli.admin.NodeCommand;
+import io.wgfabric.cli.admin.OperatorCommand;
+import io.wgfabric.cli.admin.SigningKeyCommand;
+import io.wgfabric.cli.admin.TokenCommand;
+import io.wgfabric.cli.doctor.DoctorCommand;
+import io.wgfabric.cli.logging.ConsoleLogging;
+import io.wgfabric.cli.output.ErrorMessages;
+import io.wgfabric.cli.output.Terminal;
+import io.wgfabric.cli.support.Subcommands;
+import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.logging.Level;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Help;
+import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.IExecutionExceptionHandler;
+import picocli.CommandLine.IExecutionStrategy;
+import picocli.CommandLine.IParameterExceptionHandler;
+import picocli.CommandLine.IVersionProvider;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/** The root {@code fabric} command. Exit status: 0 for success, 1 for a failure or rejection, 2 for a usage error. */
+@Command(
+        name = "fabric",
+        mixinStandardHelpOptions = true,
+        versionProvider = RootCommand.VersionProvider.class,
+        scope = ScopeType.INHERIT,
+        sortOptions = false,
+        usageHelpAutoWidth = true,
+        synopsisSubcommandLabel = "COMMAND",
+        description = "A self-managing WireGuard network with replicated managers,"
+                + " join tokens and signed configuration.")
+@Subcommands({
+    ServerCommand.class,
+    TokenCommand.class,
+    NodeCommand.class,
+    PeerCommand.class,
+    DeviceCommand.class,
+    MeshSettingsCommand.class,
+    AccessPolicyCommand.class,
+    DnsCommand.class,
+    ApplyCommand.class,
+    ApplyCommand.ExportCommand.class,
+    ClusterStatusCommand.class,
+    OperatorCommand.class,
+    SigningKeyCommand.class,
+    ClusterTimeCommand.class,
+    AuditCommand.class,
+    BackupCommand.class,
+    RestoreBackupCommand.class,
+    IpamCommand.class,
+    DoctorCommand.class,
+    CliContextCommand.class,
+    ShellCompletionCommand.class
+})
+public final class RootCommand {
+
+    static final String ERROR_PREFIX = "fabric: ";
+
+    static final String EXAMPLES_HEADING = "%nExamples:%n";
+
+    private static final String[] EXAMPLES = {
+        "  fabric server init                     create a cluster on this host",
+        "  fabric server join --token TOKEN       add this host as a manager",
+        "  fabric peer join --token TOKEN         add this host as a peer",
+        "  fabric token create --role peer        create a join token for one peer",
+        "  fabric status                          show the cluster status",
+        "  fabric doctor                          diagnose problems and suggest fixes",
+    };
+
+    static final class VersionProvider implements IVersionProvider {
+        @Override
+        public String[] getVersion() {
+            return new String[] {FabricMain.version()};
+        }
+    }
+
+    @Option(
+            names = "--verbose",
+            scope = ScopeType.INHERIT,
+            description = "Enable debug logging and print stack traces for errors.")
+    private boolean verbose;
+
+    private RootCommand() {}
+
+    /** Builds the picocli parser with only the subcommands that the arguments need, or all if there are none. */
+    public static CommandLine commandLine(String... arguments) {
+        RootCommand root = new RootCommand();
+        CommandLine commandLine = new CommandLine(root);
+        if (arguments.length == 0) {
+            LazySubcommandLoader.addAll(commandLine);
+        } else {
+            LazySubcommandLoader.add(commandLine, List.of(arguments));
+        }
+        // Set the footer after adding the subcommands, which would otherwise inherit it.
+        commandLine
+                .getCommandSpec()
+                .usageMessage()
+                .footerHeading(EXAMPLES_HEADING)
+                .footer(EXAMPLES);
+        commandLine.setCaseInsensitiveEnumValuesAllowed(true);
+        commandLine.setColorScheme(Help.defaultColorScheme(Terminal.current().colorEnabled ? Ansi.ON : Ansi.OFF));
+        ExecutionHandler handler = root.new ExecutionHandler();
+        return commandLine
+                .setExecutionStrategy(handler)
+                .setParameterExceptionHandler(handler)
+                .setExecutionExceptionHandler(handler);
+    }
+
+    /**
+     * Executes a command and reports its errors. It is a class because CDS cannot archive lambdas of picocli's types.
+     */
+    private final class ExecutionHandler
+            implements IExecutionStrategy, IParameterExceptionHandler, IExecutionExceptionHandler {
+        @Override
+        public int execute(ParseResult parsed) {
+            ConsoleLogging.configure(verbose ? Level.FINE : Level.INFO, verbose);
+            return new CommandLine.RunLast().execute(parsed);
+        }
+
+        @Override
+        public int handleParseException(ParameterException e, String[] arguments) {
+            return reportUsageError(e);
+        }
+
+        @Override
+        public int handleExecutionException(Exception e, CommandLine command, ParseResult parsed) {
+            return reportFailure(e, command.getErr(), command.getCommandSpec().qualifiedName(), verbose);
+        }
+    }
+
+    private static int reportUsageError(ParameterException e) {
+        CommandLine command = e.getCommandLine();
+        String hint = "see '" + command.getCommandSpec().qualifiedName() + " --help'";
+        List<String> suggestions =
+                e instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
+        String question = suggestions.isEmpty() ? "" : "did you mean " + String.join(" or ", suggestions) + "? ";
+        command.getErr().println(ERROR_PREFIX + ErrorMessages.oneLine(e) + "; " + question + hint);
+        return CommandLine.ExitCode.USAGE;
+    }
+
+    static int reportFailure(Exception e, PrintWriter err, String command, boolean verbose) {
+        // A malformed value, such as a name or port, is a usage error, like an unknown option.
+        boolean isUsageError = ErrorMessages.unwrap(e) instanceof IllegalArgumentException;
+        String hint = isUsageError ? "; see '" + command + " --help'" : "";
+        RequestId requestId =
+                ErrorMessages.unwrap(e) instanceof ControlPlaneException rejection ? rejection.request() : null;
+        ConsoleLogging.printMessage(err, Level.SEVERE, ERROR_PREFIX, ErrorMessages.oneLine(e) + hint, requestId);
+        if (verbose) {
+            e.printStackTrace(err);
+        }
+        return isUsageError ? CommandLine.ExitCode.USAGE : CommandLine.ExitCode.SOFTWARE;
+    }
+
+    /** Returns a UTF-8 writer. Without a locale, Java would print the blocks of a QR code as question marks. */
+    static PrintWriter utf8Writer(PrintStream stream) {
+        return new PrintWriter(stream, true, StandardCharsets.UTF_8);
+    }
+
+    static int run(String[] arguments) {
+        // Stop picocli from scanning the class path for Groovy and from loading converters for unused types.
+        System.setProperty("picocli.disable.closures", "true");
+        System.setProperty("picocli.converters.excludes", "java.(sql|time).[^DI].*");
+        int status = commandLine(arguments).setOut(utf8Writer(System.out)).execute(arguments);
+        // On exit the JVM waits 0.3 s for threads in native code, and Java 17's HTTP client cannot be closed, so
+        // interrupt its selector threads. A node keeps its clients, because it may deregister during shutdown.
+        if (!FabricMain.startsNode(arguments)) {
+            Thread.getAllStackTraces().keySet().stream()
+                    .filter(thread -> thread.getName().endsWith("-SelectorManager"))
+                    .forEach(Thread::interrupt);
+        }
+        return status;
+    }
+}

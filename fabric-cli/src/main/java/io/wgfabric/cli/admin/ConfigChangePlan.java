@@ -1,0 +1,299 @@
+package io.wgfabric.cli.admin;
+
+import static io.wgfabric.cli.admin.ClusterConfig.orEmpty;
+
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.cli.admin.ClusterConfig.DnsConfig;
+import io.wgfabric.cli.admin.ClusterConfig.MeshConfig;
+import io.wgfabric.cli.admin.ClusterConfig.NodeConfig;
+import io.wgfabric.cli.admin.ClusterConfig.TokenConfig;
+import io.wgfabric.cli.output.YamlCodec;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.manager.client.FabricClient;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The API requests that make a cluster match a configuration file, in dependency order. The access policy comes right
+ * after the tags, so that it is active before any new route or token.
+ */
+final class ConfigChangePlan {
+    /** One change to the cluster. Its text starts with {@code +} (add), {@code -} (remove) or {@code ~} (modify). */
+    sealed interface Step {
+        String text();
+    }
+
+    record RequestStep(String text, Consumer<FabricClient> request) implements Step {}
+
+    record CreateTokenStep(String text, CreateTokenRequest request) implements Step {}
+
+    record CreateOperatorStep(String text, String name, Operator.AccessLevel access) implements Step {}
+
+    private final LiveClusterConfig live;
+    private final List<Step> steps = new ArrayList<>();
+    private final List<String> notes = new ArrayList<>();
+    private @Nullable AccessPolicy testablePolicy;
+
+    ConfigChangePlan(LiveClusterConfig live, ClusterConfig file) {
+        this.live = live;
+        SortedMap<String, NodeConfig> nodes = new TreeMap<>(orEmpty(file.nodes()));
+        nodes.keySet().stream()
+                .filter(name -> !live.nodes.containsKey(name))
+                .forEach(name -> notes.add("node " + name + " has not joined yet"));
+        nodes.keySet().retainAll(live.nodes.keySet());
+
+        Optional.ofNullable(file.pools()).ifPresent(this::planPools);
+        Optional.ofNullable(file.reservations()).ifPresent(this::planReservations);
+        int stepsBeforeTags = steps.size();
+        nodes.forEach(this::planTags);
+        planPolicy(file.policy(), steps.size() > stepsBeforeTags);
+        nodes.forEach((name, desired) -> planHub(name, desired, true));
+        Optional.ofNullable(file.mesh()).ifPresent(this::planMesh);
+        nodes.forEach((name, desired) -> planHub(name, desired, false));
+        planRoutes(nodes);
+        Optional.ofNullable(file.dns()).ifPresent(this::planDns);
+        Optional.ofNullable(file.tokens()).ifPresent(this::planTokens);
+        Optional.ofNullable(file.operators()).ifPresent(this::planOperators);
+        planSignIn(file.signIn());
+    }
+
+    List<Step> steps() {
+        return List.copyOf(steps);
+    }
+
+    List<String> notes() {
+        return List.copyOf(notes);
+    }
+
+    /** Returns the new access policy if its tests can run before any change is applied, and otherwise null. */
+    @Nullable AccessPolicy testablePolicy() {
+        return testablePolicy;
+    }
+
+    private void addRequest(String text, Consumer<FabricClient> request) {
+        steps.add(new RequestStep(text, request));
+    }
+
+    private void planPools(List<Prefix> desired) {
+        desired.stream()
+                .distinct()
+                .filter(pool -> !live.pools.contains(pool))
+                .forEach(pool -> addRequest("+ pool " + pool, api -> api.addPool(pool)));
+        live.pools.stream()
+                .filter(pool -> !desired.contains(pool))
+                .forEach(pool -> notes.add("pool " + pool + " is retained because pools cannot be removed"));
+    }
+
+    private void planReservations(SortedMap<String, SortedSet<Address>> desired) {
+        BiConsumer<String, Address> release = (name, address) ->
+                addRequest("- reservation " + address + " for " + name, api -> api.releaseAddress(address));
+        BiConsumer<String, Address> reserve = (name, address) -> addRequest(
+                "+ reservation " + address + " for " + name, api -> api.reserveAddress(address, new NodeName(name)));
+        forEachMissing(live.reservations, desired, release);
+        forEachMissing(desired, live.reservations, reserve);
+    }
+
+    /** Calls the action for each (name, item) that is in {@code source} but not in {@code others}. */
+    private static <T> void forEachMissing(
+            Map<String, SortedSet<T>> source, Map<String, SortedSet<T>> others, BiConsumer<String, T> action) {
+        source.forEach((name, items) -> items.stream()
+                .filter(item -> !orEmpty(others.get(name)).contains(item))
+                .forEach(item -> action.accept(name, item)));
+    }
+
+    private NodeInfo node(String name) {
+        return Objects.requireNonNull(live.nodes.get(name));
+    }
+
+    private void addNodeUpdate(String name, String description, BiConsumer<FabricClient, String> request) {
+        String id = node(name).id().text();
+        addRequest("~ node " + name + ": " + description, api -> request.accept(api, id));
+    }
+
+    private void planTags(String name, NodeConfig desired) {
+        SortedSet<String> tags = orEmpty(desired.tags());
+        if (!tags.equals(node(name).joining().tags())) {
+            addNodeUpdate(name, "tags " + tags, (api, id) -> api.setTags(id, tags));
+        }
+    }
+
+    /** Plans making a node a hub, or the reverse. Hubs are added before the topology changes and removed afterwards. */
+    private void planHub(String name, NodeConfig desired, boolean hub) {
+        NodeInfo node = node(name);
+        boolean manager = LiveClusterConfig.isManager(node);
+        if (Objects.requireNonNullElse(desired.hub(), manager) != hub
+                || node.forwarding().hub() == hub) {
+            return;
+        }
+        if (hub && !manager && Collections.disjoint(LiveClusterConfig.advertisedRoutes(node), live.pools)) {
+            notes.add("node " + name + " cannot be a hub until 'fabric peer advertise-routes hub' is run on it");
+        } else {
+            addNodeUpdate(name, hub ? "hub" : "not a hub", (api, id) -> api.setHub(id, hub));
+        }
+    }
+
+    private void planMesh(MeshConfig desired) {
+        if (!desired.topology().equals(live.mesh.topology())
+                || !Objects.equals(desired.rotateEvery(), live.mesh.rotateEvery())) {
+            addRequest(
+                    "~ mesh: topology " + desired.topology() + ", keys rotated "
+                            + (desired.rotateEvery() == null ? "on demand" : "every " + desired.rotateEvery()),
+                    api -> api.setMesh(new ApiRequests.MeshSettingsRequest(
+                            desired.topology(), ClusterConfig.toSeconds(desired.rotateEvery()))));
+        }
+        if (!Objects.equals(desired.presharedKeys(), live.mesh.presharedKeys())) {
+            boolean enabled = desired.presharedKeys() != null;
+            addRequest("~ mesh: pre-shared keys " + (enabled ? "on" : "off"), api -> api.setPresharedKeys(enabled));
+        }
+    }
+
+    /** Plans all route removals before any addition, because two nodes may swap their routes. */
+    private void planRoutes(SortedMap<String, NodeConfig> nodes) {
+        List<Runnable> additions = new ArrayList<>();
+        nodes.forEach((name, desired) -> {
+            Set<Prefix> approved = LiveClusterConfig.approvedRoutes(node(name));
+            List<Prefix> advertised = LiveClusterConfig.advertisedRoutes(node(name));
+            List<Prefix> target = new ArrayList<>();
+            for (Prefix subnet : orEmpty(desired.routes())) {
+                if (advertised.contains(subnet) || node(name).device() != null) {
+                    target.add(subnet);
+                } else {
+                    notes.add("node " + name + " does not advertise " + subnet + " yet");
+                }
+            }
+            List<Prefix> retained = target.stream().filter(approved::contains).toList();
+            if (retained.size() < approved.size()) {
+                addNodeUpdate(name, "routes " + retained, (api, id) -> api.approveRoutes(id, retained, false));
+            }
+            if (retained.size() < target.size()) {
+                boolean sameSite = desired.sameSite() != null;
+                additions.add(() ->
+                        addNodeUpdate(name, "routes " + target, (api, id) -> api.approveRoutes(id, target, sameSite)));
+            }
+        });
+        additions.forEach(Runnable::run);
+    }
+
+    private void planDns(DnsConfig desired) {
+        if (!desired.domain().equals(live.dns.domain())) {
+            addRequest("~ domain " + desired.domain(), api -> api.setDnsDomain(desired.domain()));
+        }
+        SortedMap<String, SortedSet<String>> records = orEmpty(desired.records());
+        Map<String, SortedSet<String>> retained = new TreeMap<>();
+        orEmpty(live.dns.records()).forEach((name, targets) -> {
+            if (orEmpty(records.get(name)).containsAll(targets)) {
+                retained.put(name, targets);
+            } else {
+                addRequest("- record " + name + " " + targets, api -> api.removeDnsRecords(name));
+            }
+        });
+        forEachMissing(records, retained, this::addRecord);
+        Map<String, List<Endpoint>> upstreams = new TreeMap<>(orEmpty(live.dns.upstreams()));
+        upstreams.replaceAll((domain, servers) -> List.of());
+        upstreams.putAll(orEmpty(desired.upstreams()));
+        upstreams.forEach((domain, servers) -> {
+            if (!servers.equals(orEmpty(live.dns.upstreams()).get(domain))) {
+                DnsSettings.Upstream upstream = new DnsSettings.Upstream(domain, servers);
+                addRequest("~ upstream " + domain + " " + servers, api -> api.setDnsUpstream(upstream));
+            }
+        });
+    }
+
+    private void addRecord(String name, String target) {
+        if (new DnsRecord(new NodeName(name), target).address() == null && !live.nodes.containsKey(target)) {
+            notes.add("DNS record " + name + " is deferred until node " + target + " joins");
+        } else {
+            addRequest("+ record " + name + " " + target, api -> api.addDnsRecord(new NodeName(name), target));
+        }
+    }
+
+    private void planTokens(List<TokenConfig> desired) {
+        List<TokenConfig> missing = new ArrayList<>(desired);
+        live.tokens.forEach((id, token) -> {
+            if (!missing.remove(token)) {
+                addRequest("- token " + id + " " + describe(token), api -> api.revokeToken(id, false));
+            }
+        });
+        missing.forEach(token -> steps.add(new CreateTokenStep("+ token " + describe(token), token.toRequest())));
+    }
+
+    private static String describe(TokenConfig token) {
+        return YamlCodec.format(ClusterConfig.toTree(token))
+                .strip()
+                .replaceAll("\n +- ", " ")
+                .replace("\n", ", ")
+                .replaceAll("[\":]", "");
+    }
+
+    /** Plans operator changes. A credential has a fixed role, so a role change replaces the credential. */
+    private void planOperators(SortedMap<String, String> desired) {
+        desired.forEach((name, role) -> {
+            String currentRole = live.operators.get(name);
+            if (currentRole != null && !currentRole.equals(role)) {
+                revoke(name, currentRole);
+            }
+            if (!role.equals(currentRole)) {
+                steps.add(new CreateOperatorStep(
+                        "+ operator " + name + " (" + role + ")", name, Operator.AccessLevel.parse(role)));
+            }
+        });
+        live.operators.forEach((name, role) -> {
+            if (!desired.containsKey(name)) {
+                revoke(name, role);
+            }
+        });
+    }
+
+    private void revoke(String name, String role) {
+        addRequest("- operator " + name + " (" + role + ")", api -> api.revokeOperator(name));
+    }
+
+    private void planPolicy(@Nullable JsonNode desired, boolean tagsChange) {
+        if (desired == null || desired.equals(live.policy)) {
+            return;
+        }
+        if (desired.equals(ClusterConfig.NONE)) {
+            addRequest("- policy", FabricClient::removePolicy);
+        } else {
+            AccessPolicy policy = Json.mapper().treeToValue(desired, AccessPolicy.class);
+            testablePolicy = tagsChange ? null : policy;
+            addRequest(live.policy.equals(ClusterConfig.NONE) ? "+ policy" : "~ policy", api -> api.setPolicy(policy));
+        }
+    }
+
+    private void planSignIn(@Nullable JsonNode desired) {
+        if (desired == null || desired.equals(live.signIn)) {
+            return;
+        }
+        if (desired.equals(ClusterConfig.NONE)) {
+            addRequest("- sign-in", FabricClient::removeIdentityProvider);
+        } else {
+            addRequest(
+                    live.signIn.equals(ClusterConfig.NONE) ? "+ sign-in" : "~ sign-in",
+                    api -> api.setIdentityProvider(Json.mapper().treeToValue(desired, IdentityProviderSettings.class)));
+        }
+    }
+}

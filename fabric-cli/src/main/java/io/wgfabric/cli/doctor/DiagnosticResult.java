@@ -1,0 +1,38 @@
+package io.wgfabric.cli.doctor;
+
+/** The result of one diagnostic check. The remedy is a suggested fix, or empty if none is needed. */
+public record DiagnosticResult(String check, Severity severity, String message, String remedy) {
+
+    public enum Severity {
+        OK("ok"),
+        /** The checked item works now, but may fail soon. */
+        WARNING("warn"),
+        FAILED("FAILED");
+
+        private final String label;
+
+        Severity(String label) {
+            this.label = label;
+        }
+
+        public String label() {
+            return label;
+        }
+    }
+
+    static DiagnosticResult ok(String check, String message) {
+        return new DiagnosticResult(check, Severity.OK, message, "");
+    }
+
+    static DiagnosticResult warning(String check, String message, String remedy) {
+        return new DiagnosticResult(check, Severity.WARNING, message, remedy);
+    }
+
+    static DiagnosticResult failed(String check, String message, String remedy) {
+        return new DiagnosticResult(check, Severity.FAILED, message, remedy);
+    }
+
+    public String summary() {
+        return remedy.isEmpty() ? message : message + ": " + remedy;
+    }
+}

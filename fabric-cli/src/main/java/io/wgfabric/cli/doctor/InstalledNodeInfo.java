@@ -1,0 +1,53 @@
+package io.wgfabric.cli.doctor;
+
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.server.ManagerServer;
+import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A data directory and the node in it, if any. {@code settings} is null unless that node is a manager. */
+record InstalledNodeInfo(
+        Path dataDir, @Nullable NodeStore node, @Nullable ServerSettings settings) {
+
+    static InstalledNodeInfo load(Path dataDir) throws IOException {
+        if (Files.isDirectory(dataDir) && !Files.isExecutable(dataDir)) {
+            throw new IOException("permission denied for " + dataDir + "; run as root or as its owner");
+        }
+        if (Files.exists(dataDir.resolve("settings.json"))) {
+            NodeStore node = new NodeStore(DataDirectory.nodeDirectory(dataDir));
+            return new InstalledNodeInfo(dataDir, node, ManagerServer.settings(dataDir));
+        }
+        NodeStore store = new NodeStore(dataDir);
+        return new InstalledNodeInfo(dataDir, store.hasJoined() ? store : null, null);
+    }
+
+    boolean hasTunnel() {
+        return settings == null || settings.tunnel();
+    }
+
+    String startCommand() {
+        return "fabric " + (settings == null ? "peer run" : "server run") + " --data " + dataDir;
+    }
+
+    List<Path> privatePaths() {
+        List<Path> paths = new ArrayList<>();
+        if (node == null) {
+            return paths;
+        }
+        paths.add(dataDir);
+        if (settings != null) {
+            paths.add(node.directory());
+            paths.addAll(ManagerApiClientFactory.secretFiles(dataDir, settings));
+        } else {
+            paths.addAll(node.identityStore().directory().secretFiles());
+        }
+        return paths;
+    }
+}

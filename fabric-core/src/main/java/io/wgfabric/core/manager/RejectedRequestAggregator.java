@@ -1,0 +1,135 @@
+package io.wgfabric.core.manager;
+
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.ratelimit.ClientIpNormalizer;
+import io.wgfabric.core.state.InternalCommand.RecordRefusal;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+
+/**
+ * Counts requests that were rejected before reaching the Raft log, and summarizes them in the audit log. It
+ * periodically writes one entry per source, subject and reason. Thread-safe.
+ *
+ * <p>A flood of rejections cannot evict other audit entries. Excess sources are counted anonymously, and writes are
+ * limited to a burst of {@value #BURST} entries, then one per five minutes. Counts accumulate until they can be
+ * written.
+ *
+ * <p>The state machine itself rejects, and individually audits, attempts with a correctly signed token. After
+ * {@value #MAX_AUDITED_PER_TOKEN} rejections of one token, further ones are only counted here.
+ */
+public final class RejectedRequestAggregator {
+    /** The most client addresses whose rejected requests are counted separately. The others share a counter. */
+    private static final int MAX_SOURCES = 64;
+
+    /** The maximum number of distinct rejection counters. Beyond it, a single overflow counter is used. */
+    private static final int MAX_KEYS = 128;
+
+    /** The maximum number of audit entries written in one burst. */
+    private static final int BURST = 64;
+
+    /** Limits audit entries about rejected requests to 288 per day, of the 10,000 that are retained. */
+    private static final long NANOS_PER_ENTRY = 300_000_000_000L;
+
+    /** How many rejected uses of one join token are audited individually; more than the expected parallel joins. */
+    public static final int MAX_AUDITED_PER_TOKEN = 256;
+
+    private record CounterKey(String subject, Reason reason, String source) {}
+
+    private static final CounterKey OVERFLOW = new CounterKey("others", Reason.NOT_ALLOWED, "");
+
+    private final LongSupplier nanoTime;
+    private final Map<CounterKey, Integer> counts = new LinkedHashMap<>();
+    private final Map<TokenId, Integer> auditedByToken = new LinkedHashMap<>(64, 0.75f, true) {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<TokenId, Integer> eldest) {
+            return size() > Limits.MAX_TOKENS;
+        }
+    };
+    private long budget = BURST;
+    private long lastRefillNanos;
+
+    public RejectedRequestAggregator() {
+        this(System::nanoTime);
+    }
+
+    RejectedRequestAggregator(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+        lastRefillNanos = nanoTime.getAsLong();
+    }
+
+    /** Counts a rejected request. The subject names the operation and must be a fixed keyword, never client input. */
+    public synchronized void record(String subject, Reason reason, String remoteAddress) {
+        increment(new CounterKey(subject, reason, ClientIpNormalizer.normalize(remoteAddress)), 1);
+    }
+
+    /** Returns whether the next rejection of a correctly signed token still gets its own audit entry. */
+    public synchronized boolean shouldAudit(TokenId token) {
+        return auditedByToken.getOrDefault(token, 0) < MAX_AUDITED_PER_TOKEN;
+    }
+
+    /** Counts a rejected use of a join token that already has its own audit entry. */
+    public synchronized void recordAudited(TokenId token) {
+        auditedByToken.merge(token, 1, Integer::sum);
+    }
+
+    /** Returns the number of counters that have not been written yet. */
+    public synchronized int pendingCount() {
+        return counts.size();
+    }
+
+    private void increment(CounterKey key, int amount) {
+        CounterKey effectiveKey = key;
+        if (!counts.containsKey(effectiveKey) && counts.size() >= MAX_SOURCES) {
+            effectiveKey = new CounterKey(key.subject(), key.reason(), "");
+        }
+        if (!counts.containsKey(effectiveKey) && counts.size() >= MAX_KEYS) {
+            effectiveKey = OVERFLOW;
+        }
+        counts.merge(effectiveKey, amount, (a, b) -> (int) Math.min(Integer.MAX_VALUE, (long) a + b));
+    }
+
+    /** Writes as many rejection counters to the audit log as the rate limit allows. The others keep accumulating. */
+    public void flush(Fabric fabric, String manager) {
+        for (Map.Entry<CounterKey, Integer> entry : drain()) {
+            CounterKey key = entry.getKey();
+            int count = entry.getValue();
+            fabric.submit(
+                            new Actor(Actor.Kind.SYSTEM, manager, key.source()),
+                            new RequestId("refusals:" + UUID.randomUUID()),
+                            new RecordRefusal(key.subject(), key.reason(), count))
+                    .whenComplete((outcome, failure) -> {
+                        if (failure != null) {
+                            requeue(key, count);
+                        }
+                    });
+        }
+    }
+
+    private synchronized List<Map.Entry<CounterKey, Integer>> drain() {
+        long refill = (nanoTime.getAsLong() - lastRefillNanos) / NANOS_PER_ENTRY;
+        budget = Math.min(BURST, budget + refill);
+        lastRefillNanos += refill * NANOS_PER_ENTRY;
+        List<Map.Entry<CounterKey, Integer>> batch = counts.entrySet().stream()
+                .limit(Math.max(0, budget))
+                .map(Map.Entry::copyOf)
+                .toList();
+        batch.forEach(entry -> counts.remove(entry.getKey()));
+        budget -= batch.size();
+        return batch;
+    }
+
+    private synchronized void requeue(CounterKey key, int count) {
+        budget++;
+        increment(key, count);
+    }
+}

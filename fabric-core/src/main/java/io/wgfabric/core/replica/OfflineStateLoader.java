@@ -1,0 +1,51 @@
+package io.wgfabric.core.replica;
+
+import io.wgfabric.api.FabricView;
+import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.log.ReplicatedStateMachine;
+import io.wgfabric.core.state.FabricStateMachine;
+import io.wgfabric.core.state.model.CommandEnvelope;
+import io.wgfabric.core.state.model.FabricState;
+import java.util.function.Supplier;
+
+/** Rebuilds the state from a stored snapshot and log for inspection, without joining the cluster. Not thread-safe. */
+public final class OfflineStateLoader implements ReplicatedStateMachine {
+    private FabricState state = FabricState.empty();
+
+    public static FabricView viewOf(FabricState state) {
+        return new ReplicatedStateView(state);
+    }
+
+    public FabricView view() {
+        return viewOf(state);
+    }
+
+    static FabricStateMachine.ApplyResult applyCommand(FabricState before, byte[] command) {
+        CommandEnvelope envelope = StateCodec.decodeEnvelope(command);
+        return FabricStateMachine.apply(before, envelope, StateCodec.fingerprint(envelope));
+    }
+
+    @Override
+    public byte[] apply(long index, byte[] command) {
+        FabricStateMachine.ApplyResult result = applyCommand(state, command);
+        state = result.state();
+        return StateCodec.encode(result.outcome());
+    }
+
+    @Override
+    public Supplier<byte[]> snapshot() {
+        FabricState current = state;
+        return () -> StateCodec.encode(current);
+    }
+
+    @Override
+    public void restore(byte[] snapshot) {
+        state = StateCodec.decodeState(snapshot);
+    }
+
+    @Override
+    public void onHalt(Throwable cause) {
+        throw new IllegalStateException(
+                "offline replay of the Raft log stopped because the state machine failed", cause);
+    }
+}

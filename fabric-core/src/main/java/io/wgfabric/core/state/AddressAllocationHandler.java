@@ -1,0 +1,186 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command.AddPool;
+import io.wgfabric.api.Command.ReleaseAddress;
+import io.wgfabric.api.Command.ReserveAddress;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TemplatedMessage;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.state.model.AddressAllocator;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands that add address pools and reserve or release addresses. */
+final class AddressAllocationHandler {
+    private static final int MIN_PREFIX_LENGTH_V4 = 8;
+
+    /** The prefix length of the smallest IPv4 pool that fits a manager and a peer. */
+    private static final int MAX_PREFIX_LENGTH_V4 = 30;
+
+    private static final int MIN_PREFIX_LENGTH_V6 = 48;
+    private static final int MAX_PREFIX_LENGTH_V6 = 120;
+
+    /** The private IPv4 ranges (RFC 1918 section 3, RFC 6598 section 7). */
+    private static final List<Prefix> PRIVATE_V4 = List.of(
+            Prefix.parse("10.0.0.0/8"),
+            Prefix.parse("172.16.0.0/12"),
+            Prefix.parse("192.168.0.0/16"),
+            Prefix.parse("100.64.0.0/10"));
+
+    /** The IPv6 unique local range with the L bit set (RFC 4193 section 3.1). */
+    private static final Prefix UNIQUE_LOCAL_V6 = Prefix.parse("fd00::/8");
+
+    private AddressAllocationHandler() {}
+
+    static CommandHandlerResult addPool(StateTransaction tx, AddPool command) {
+        Cluster cluster = tx.requireCluster();
+        List<Prefix> pools = new ArrayList<>(cluster.pools());
+        pools.add(command.pool());
+        if (pools.size() > Limits.MAX_POOLS) {
+            String template = "the cluster has reached its limit of %s address pools";
+            return rejected(command.pool(), Reason.LIMIT_REACHED, template, Limits.MAX_POOLS);
+        }
+        TemplatedMessage error = validatePools(pools);
+        if (error != null) {
+            return rejected(command.pool(), Reason.INVALID, error);
+        }
+        Prefix overlappingRoute = RoutingHandler.findOverlappingRoute(tx, command.pool());
+        if (overlappingRoute != null) {
+            String template = "%s overlaps the approved subnet route %s";
+            return rejected(command.pool(), Reason.ADDRESS_TAKEN, template, command.pool(), overlappingRoute);
+        }
+        tx.cluster = cluster.withPools(List.copyOf(pools));
+        tx.addresses = tx.addresses.withPool(command.pool());
+        tx.events.add(new Event.PoolAdded(command.pool()));
+        return accepted(command.pool(), "the cluster has %s pools", pools.size());
+    }
+
+    static @Nullable TemplatedMessage validatePools(List<Prefix> pools) {
+        if (pools.isEmpty() || pools.size() > Limits.MAX_POOLS) {
+            return TemplatedMessage.of("a cluster has 1 to %s address pools", Limits.MAX_POOLS);
+        }
+        for (int i = 0; i < pools.size(); i++) {
+            Prefix pool = pools.get(i);
+            if (pool.isV4()) {
+                if (PRIVATE_V4.stream().noneMatch(range -> range.length() <= pool.length() && range.overlaps(pool))) {
+                    return TemplatedMessage.of(
+                            "pool %s is not private; choose one of 10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16 or"
+                                    + " 100.64.0.0/10",
+                            pool);
+                }
+                if (pool.length() < MIN_PREFIX_LENGTH_V4 || pool.length() > MAX_PREFIX_LENGTH_V4) {
+                    return TemplatedMessage.of(
+                            "pool %s must be between a /%s and a /%s",
+                            pool, MIN_PREFIX_LENGTH_V4, MAX_PREFIX_LENGTH_V4);
+                }
+            } else if (!UNIQUE_LOCAL_V6.contains(pool.address())
+                    || pool.length() < MIN_PREFIX_LENGTH_V6
+                    || pool.length() > MAX_PREFIX_LENGTH_V6) {
+                return TemplatedMessage.of(
+                        "pool %s must be a unique local prefix of fd00::/8, between a /%s and a /%s",
+                        pool, MIN_PREFIX_LENGTH_V6, MAX_PREFIX_LENGTH_V6);
+            }
+            for (Prefix other : pools.subList(0, i)) {
+                if (pool.overlaps(other)) {
+                    return TemplatedMessage.of("pools %s and %s overlap", other, pool);
+                }
+            }
+        }
+        return null;
+    }
+
+    static CommandHandlerResult reserve(StateTransaction tx, ReserveAddress command) {
+        Address address = command.address();
+        NodeName name = command.name();
+        AddressAllocator allocator = tx.addresses;
+        TemplatedMessage error = allocator.checkAllocatable(address);
+        if (error != null) {
+            return rejected(address, Reason.INVALID, error);
+        }
+        NodeName owner = allocator.reserved().get(address);
+        if (owner != null && !owner.equals(name)) {
+            String template = "address %s is reserved for node %s; release it first with 'fabric ipam release %s'";
+            return addressTaken(address, template, address, owner, address);
+        }
+        NodeId holder = allocator.leases().get(address);
+        if (holder != null && !holder.equals(tx.ownerOf(name))) {
+            return addressTaken(address, "address %s belongs to node %s; choose another", address, nameOf(tx, holder));
+        }
+        TokenId token = allocator.holdingToken(address, tx.time);
+        if (token != null) {
+            return addressTaken(address, "address %s is reserved for token %s; revoke the token first", address, token);
+        }
+        Address existing = allocator.reservedFor(name, address.isV4());
+        if (existing != null && !existing.equals(address)) {
+            String template =
+                    "address %s is already reserved for node %s; release it first with 'fabric ipam release %s'";
+            return rejected(address, Reason.ADDRESS_TAKEN, template, existing, name, existing);
+        }
+        if (owner == null && allocator.reserved().size() >= Limits.MAX_RESERVATIONS) {
+            String template = "the cluster has reached its limit of %s reserved addresses";
+            return rejected(address, Reason.LIMIT_REACHED, template, Limits.MAX_RESERVATIONS);
+        }
+        tx.addresses = allocator.reserve(address, name, tx.time);
+        tx.events.add(new Event.AddressReserved(address, name));
+        return accepted(address, "for node %s", name);
+    }
+
+    private static CommandHandlerResult addressTaken(Address address, String template, Object... arguments) {
+        return rejected(address, Reason.ADDRESS_TAKEN, template, arguments);
+    }
+
+    private static Object nameOf(StateTransaction tx, NodeId holder) {
+        Node node = tx.nodes().get(holder);
+        return node == null ? holder : node.name();
+    }
+
+    static CommandHandlerResult release(StateTransaction tx, ReleaseAddress command) {
+        Address address = command.address();
+        AddressAllocator allocator = tx.addresses;
+        TemplatedMessage error = allocator.checkAllocatable(address);
+        if (error != null) {
+            return rejected(address, Reason.INVALID, error);
+        }
+        NodeName owner = allocator.reserved().get(address);
+        if (GatewaySettings.RESERVED_NAME.equals(owner) && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
+            return addressTaken(
+                    address, "address %s belongs to the gateways and is used in device configuration files", address);
+        }
+        if (owner != null) {
+            tx.addresses = allocator.unreserve(address);
+            tx.events.add(new Event.AddressReleased(address));
+            return accepted(address, "it was reserved for node %s", owner);
+        }
+        NodeId holder = allocator.leases().get(address);
+        if (holder != null) {
+            return addressTaken(
+                    address, "address %s belongs to node %s; remove the node to free it", address, nameOf(tx, holder));
+        }
+        TokenId token = allocator.holdingToken(address, tx.time);
+        if (token != null) {
+            return addressTaken(
+                    address, "address %s is reserved for token %s; revoke the token to free it", address, token);
+        }
+        AddressAllocator.AddressHold coolDown = allocator.activeHold(address, tx.time);
+        if (coolDown == null) {
+            String template = "address %s is neither reserved nor in cool-down; see 'fabric ipam list'";
+            return rejected(address, Reason.ADDRESS_UNKNOWN, template, address);
+        }
+        tx.addresses = allocator.endCoolDown(address);
+        tx.events.add(new Event.AddressReleased(address));
+        return accepted(address, "skipped the cool-down until %s", coolDown.until());
+    }
+}

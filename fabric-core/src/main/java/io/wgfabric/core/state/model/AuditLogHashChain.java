@@ -1,0 +1,91 @@
+package io.wgfabric.core.state.model;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.common.Bytes;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.pcollections.TreePMap;
+
+/** The most recent entries of the audit log by number, each linked to its predecessor by a hash. Immutable. */
+public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, Bytes lastHash) {
+
+    /** The hash that precedes the first entry. */
+    public static final Bytes INITIAL_HASH = Bytes.of(new byte[32]);
+
+    public static AuditLogHashChain empty() {
+        return new AuditLogHashChain(TreePMap.empty(), 0, INITIAL_HASH);
+    }
+
+    /** Appends an audit entry, assigning its number and hash, and evicts the oldest one beyond {@code limit}. */
+    public AuditLogHashChain append(int limit, AuditEntry next) {
+        long number = count + 1;
+        Bytes hash = hash(lastHash, number, next);
+        AuditEntry entry = new AuditEntry(
+                number,
+                next.revision(),
+                next.time(),
+                next.actor(),
+                next.request(),
+                next.action(),
+                next.subject(),
+                next.outcome(),
+                next.detail(),
+                next.manager(),
+                hash);
+        TreePMap<Long, AuditEntry> newEntries = entries.plus(number, entry);
+        Map.Entry<Long, AuditEntry> oldest = newEntries.firstEntry();
+        if (newEntries.size() > limit && oldest != null) {
+            newEntries = newEntries.minus(oldest.getKey());
+        }
+        return new AuditLogHashChain(newEntries, number, hash);
+    }
+
+    /** Returns whether an entry's hash matches its fields and the previous hash. */
+    public static boolean verify(Bytes previousHash, AuditEntry entry) {
+        return hash(previousHash, entry.number(), entry).equals(entry.hash());
+    }
+
+    /** Returns whether the retained entries form an unbroken hash chain up to the newest entry. */
+    public boolean isIntact() {
+        Bytes previousHash = count == entries.size() ? empty().lastHash() : null;
+        long number = count - entries.size();
+        for (AuditEntry entry : entries.values()) {
+            number++;
+            if (entry.number() != number || (previousHash != null && !verify(previousHash, entry))) {
+                return false;
+            }
+            previousHash = entry.hash();
+        }
+        return number == count && lastHash.equals(previousHash == null ? lastHash : previousHash);
+    }
+
+    /** Returns the SHA-256 of the previous hash and an entry's fields, which are length-prefixed to be unambiguous. */
+    private static Bytes hash(Bytes previousHash, long number, AuditEntry entry) {
+        List<String> fields = new ArrayList<>(List.of(
+                Long.toString(number),
+                entry.revision().toString(),
+                entry.time().toString(),
+                entry.actor().kind().name(),
+                entry.actor().id(),
+                entry.actor().from(),
+                entry.request().text(),
+                entry.action(),
+                entry.subject(),
+                entry.outcome(),
+                entry.detail()));
+        if (entry.manager() != null) {
+            fields.add(entry.manager());
+        }
+        List<byte[]> parts = new ArrayList<>();
+        parts.add(previousHash.toArray());
+        for (String field : fields) {
+            byte[] bytes = field.getBytes(StandardCharsets.UTF_8);
+            parts.add(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array());
+            parts.add(bytes);
+        }
+        return Bytes.sha256(parts.toArray(byte[][]::new));
+    }
+}

@@ -1,0 +1,71 @@
+package io.wgfabric.jgroups.scenario;
+
+import org.jgroups.View;
+import org.jgroups.conf.ClassConfigurator;
+import org.jgroups.protocols.raft.ELECTION;
+import org.jgroups.protocols.raft.election.BaseElection;
+import org.jspecify.annotations.Nullable;
+
+/** The jgroups-raft ELECTION protocol without its voting thread; the test triggers each voting round. */
+final class ManuallySteppedElectionProtocol extends ELECTION {
+    private boolean voting;
+    private boolean stopRequested;
+    private Runnable onVotesRequested = () -> {};
+
+    ManuallySteppedElectionProtocol() {
+        setId(ClassConfigurator.getProtocolId(ELECTION.class));
+    }
+
+    @Override
+    public synchronized boolean isVotingThreadRunning() {
+        return voting;
+    }
+
+    @Override
+    public synchronized BaseElection startVotingThread() {
+        if (!voting) {
+            voting = true;
+            stopRequested = false;
+        }
+        return this;
+    }
+
+    @Override
+    public synchronized BaseElection stopVotingThread() {
+        stopRequested = voting;
+        return this;
+    }
+
+    /** Runs one iteration of the voting loop, if it is active, and calls the hook while votes are in flight. */
+    void runRound(Runnable hook) {
+        if (voting && stopRequested && (!isMajorityAvailable() || raft.leader() != null)) {
+            voting = false; // mirrors the check at the start of runVotingProcess()
+        }
+        if (!voting) {
+            return;
+        }
+        onVotesRequested = hook;
+        runVotingProcess();
+        onVotesRequested = () -> {};
+        boolean elected = raft.leader() != null && view.containsMember(raft.leader());
+        if (elected || !isMajorityAvailable()) {
+            voting = false; // runVotingProcess() would have stopped the thread
+        }
+    }
+
+    @Nullable View currentView() {
+        return view;
+    }
+
+    boolean hasMajorityInView() {
+        return isMajorityAvailable();
+    }
+
+    @Override
+    protected void sendVoteRequest(long term) {
+        super.sendVoteRequest(term);
+        Runnable hook = onVotesRequested;
+        onVotesRequested = () -> {};
+        hook.run();
+    }
+}

@@ -1,0 +1,74 @@
+package io.wgfabric.manager.rest.watch;
+
+import io.wgfabric.core.presence.NodePresenceTracker;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends liveness probes on an idle node's netmap stream, so that the node can send fewer heartbeats. The node's HTTP
+ * library acknowledges probes, not its agent. Probing therefore stops unless heartbeats keep requesting it, so a node
+ * whose agent hangs goes offline. Times are monotonic nanoseconds. Thread-safe.
+ */
+public final class NetmapStreamKeepalive {
+    /** How long the manager keeps probing a node's stream after a heartbeat. Allows for one lost heartbeat. */
+    static final Duration LEASE =
+            NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.multipliedBy(2).plus(NodePresenceTracker.HEARTBEAT_INTERVAL);
+
+    private static final long INTERVAL_NANOS = NodePresenceTracker.HEARTBEAT_INTERVAL.toNanos();
+
+    private final Supplier<BooleanSupplier> sendProbe;
+
+    /** The time of the node's last heartbeat, or null if that did not ask for liveness probes. */
+    private @Nullable Long requestedAt;
+
+    private @Nullable Long sentAt;
+
+    /** Checks whether the last probe was acknowledged; null if no probe is outstanding. */
+    private @Nullable BooleanSupplier pendingProbe;
+
+    private @Nullable Long lastAckedSentAt;
+
+    NetmapStreamKeepalive(Supplier<BooleanSupplier> sendProbe) {
+        this.sendProbe = sendProbe;
+    }
+
+    /**
+     * Records a heartbeat and returns whether the node may send fewer: it must ask, and have answered a recent probe.
+     */
+    public synchronized boolean onHeartbeat(boolean idle, long now) {
+        requestedAt = idle ? (Long) now : null;
+        return idle && lastAckedSentAt != null && now - lastAckedSentAt < 2 * INTERVAL_NANOS;
+    }
+
+    /**
+     * Passes the age of an acknowledged liveness probe to {@code onAlive}, and sends the next probe if it is due.
+     * Called by a single thread, a few times per second.
+     */
+    public void tick(long now, Consumer<Duration> onAlive) {
+        // Send outside the lock: sending may end the stream, which acquires other locks.
+        if (isDue(now, onAlive)) {
+            recordSent(sendProbe.get(), now);
+        }
+    }
+
+    private synchronized boolean isDue(long now, Consumer<Duration> onAlive) {
+        if (requestedAt == null || now - requestedAt >= LEASE.toNanos()) {
+            pendingProbe = null;
+            return false;
+        }
+        if (pendingProbe != null && sentAt != null && pendingProbe.getAsBoolean()) {
+            pendingProbe = null;
+            lastAckedSentAt = sentAt;
+            onAlive.accept(Duration.ofNanos(now - sentAt));
+        }
+        return sentAt == null || now - sentAt >= INTERVAL_NANOS;
+    }
+
+    private synchronized void recordSent(BooleanSupplier probe, long now) {
+        pendingProbe = probe;
+        sentAt = now;
+    }
+}

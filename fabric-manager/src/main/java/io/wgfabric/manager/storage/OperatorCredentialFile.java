@@ -1,0 +1,111 @@
+package io.wgfabric.manager.storage;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.storage.AtomicFiles;
+import io.wgfabric.manager.oidc.OpenIdClient;
+import io.wgfabric.manager.oidc.SignInRejectedException;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+
+/**
+ * An operator's credential file, with the manager addresses and the CA that CLI commands need. Anyone who can read the
+ * file has the credential, so it must be readable only by its owner.
+ *
+ * @param managers the API addresses, as {@code HOST:PORT}
+ * @param authority the DER-encoded cluster CA certificate, either self-signed or cross-signed by the previous CA
+ * @param signIn the OIDC session of a user, whose credential is an ID token; null for an operator
+ */
+public record OperatorCredentialFile(
+        ClusterId cluster,
+        List<String> managers,
+        Bytes authority,
+        String credential,
+        @Nullable OidcSession signIn) {
+    /**
+     * A user's session with the OpenID Connect provider.
+     *
+     * @param refreshToken null if the provider issues none
+     * @param renewAt when to refresh the credential, according to the local clock
+     */
+    public record OidcSession(
+            String issuer, String client, @Nullable String refreshToken, long recheckSeconds, Instant renewAt) {
+        /** The maximum time for which an ID token is used. Providers issue them for at least a minute. */
+        private static final long MAX_TOKEN_USE_SECONDS = 30;
+
+        /** Returns a session for an ID token that was just issued. */
+        public static OidcSession of(String issuer, String client, @Nullable String refreshToken, long recheckSeconds) {
+            Instant renewAt = Instant.now().plusSeconds(Math.min(MAX_TOKEN_USE_SECONDS, recheckSeconds / 2));
+            return new OidcSession(issuer, client, refreshToken, recheckSeconds, renewAt);
+        }
+
+        @Override
+        public String toString() {
+            return "OidcSession[" + issuer + "]";
+        }
+    }
+
+    /** Creates a credential file without an OIDC session, whose credential is valid until revoked. */
+    public OperatorCredentialFile(ClusterId cluster, List<String> managers, Bytes authority, String credential) {
+        this(cluster, managers, authority, credential, null);
+    }
+
+    /** Returns these credentials, first refreshing and saving a user's ID token if that is due. */
+    public OperatorCredentialFile refreshIfDue(Path file) throws IOException {
+        if (signIn == null || signIn.refreshToken() == null || Instant.now().isBefore(signIn.renewAt())) {
+            return this;
+        }
+        OpenIdClient.Tokens tokens;
+        try {
+            tokens = OpenIdClient.discover(signIn.issuer(), signIn.client()).refresh(signIn.refreshToken());
+        } catch (SignInRejectedException e) {
+            throw new IOException(e.getMessage() + "; sign in again with 'fabric operator login'", e);
+        }
+        OidcSession session =
+                OidcSession.of(signIn.issuer(), signIn.client(), tokens.refreshToken(), signIn.recheckSeconds());
+        OperatorCredentialFile refreshed =
+                new OperatorCredentialFile(cluster, managers, authority, tokens.idToken(), session);
+        refreshed.write(file);
+        return refreshed;
+    }
+
+    public static OperatorCredentialFile read(Path file) throws IOException {
+        try {
+            return Json.mapper().readValue(Files.readAllBytes(file), OperatorCredentialFile.class);
+        } catch (NoSuchFileException e) {
+            throw new IOException("operator file " + file + " not found; specify another with --context", e);
+        } catch (AccessDeniedException e) {
+            throw new IOException(
+                    "cannot read " + file + ": permission denied; run as its owner or select another with --context",
+                    e);
+        } catch (JacksonException e) {
+            throw new IOException(file + " is not a valid operator file", e);
+        }
+    }
+
+    public OperatorCredentialFile withCa(Bytes newCa) {
+        return new OperatorCredentialFile(cluster, managers, newCa, credential, signIn);
+    }
+
+    public OperatorCredentialFile withManagers(List<String> addresses) {
+        return new OperatorCredentialFile(cluster, addresses, authority, credential, signIn);
+    }
+
+    /** Writes the file atomically with owner-only permissions, following symbolic links. */
+    public void write(Path file) throws IOException {
+        AtomicFiles.write(file.toRealPath(), Json.mapper().writeValueAsBytes(this));
+    }
+
+    @Override
+    public String toString() {
+        return "OperatorCredentialFile[" + cluster + "]";
+    }
+}

@@ -1,0 +1,68 @@
+package io.wgfabric.manager.rest.watch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class NetmapStreamKeepaliveTest {
+    private static final long SECOND = 1_000_000_000L;
+
+    private boolean responsive = true;
+    private int sent;
+    private long now;
+
+    /** The times, in seconds, at which the node was confirmed alive. */
+    private final List<Long> aliveAtSeconds = new ArrayList<>();
+
+    private final NetmapStreamKeepalive prober = new NetmapStreamKeepalive(() -> {
+        sent++;
+        return () -> responsive;
+    });
+
+    private void advanceSeconds(long seconds) {
+        for (long i = 0; i < seconds; i++) {
+            prober.tick(now, age -> aliveAtSeconds.add((now - age.toNanos()) / SECOND));
+            now += SECOND;
+        }
+    }
+
+    @Test
+    void doesNotProbeUnlessRequested() {
+        assertFalse(prober.onHeartbeat(false, now));
+        advanceSeconds(20);
+        assertEquals(0, sent);
+    }
+
+    @Test
+    void acknowledgedProbeAllowsIdleAndProvesLivenessAtSendTime() {
+        assertFalse(prober.onHeartbeat(true, now));
+        advanceSeconds(12);
+        assertTrue(prober.onHeartbeat(true, now));
+        assertEquals(List.of(0L, 5L, 10L), aliveAtSeconds);
+        assertFalse(prober.onHeartbeat(false, now));
+        advanceSeconds(12);
+        assertEquals(3, sent);
+    }
+
+    @Test
+    void unacknowledgedProbeDoesNotProveLiveness() {
+        assertFalse(prober.onHeartbeat(true, now));
+        advanceSeconds(2);
+        responsive = false;
+        advanceSeconds(10);
+        assertFalse(prober.onHeartbeat(true, now));
+        assertEquals(List.of(0L), aliveAtSeconds);
+    }
+
+    @Test
+    void stopsProbingWhenHeartbeatsStop() {
+        assertFalse(prober.onHeartbeat(true, now));
+        advanceSeconds(Duration.ofMinutes(5).toSeconds());
+        assertEquals(50, aliveAtSeconds.get(aliveAtSeconds.size() - 1));
+    }
+}

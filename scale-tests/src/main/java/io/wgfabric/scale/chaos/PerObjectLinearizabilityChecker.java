@@ -1,0 +1,57 @@
+package io.wgfabric.scale.chaos;
+
+import io.wgfabric.simulation.history.LinearizabilityChecker;
+import io.wgfabric.simulation.history.LinearizabilityResult;
+import io.wgfabric.simulation.history.OperationHistory;
+import io.wgfabric.simulation.history.RecordedOperation;
+import io.wgfabric.simulation.history.SequentialModel;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** Checks linearizability separately for each object of one type, such as each token. Thread-safe. */
+final class PerObjectLinearizabilityChecker<S, I, O> {
+    /** The limit on model steps when checking one object. A few hundred are typically needed. */
+    private static final long MAX_MODEL_STEPS = 2_000_000;
+
+    private final String kind;
+    private final SequentialModel<S, I, O> model;
+    private final Map<String, OperationHistory<I, O>> histories = new ConcurrentHashMap<>();
+
+    PerObjectLinearizabilityChecker(String kind, SequentialModel<S, I, O> model) {
+        this.kind = kind;
+        this.model = model;
+    }
+
+    void add(String key, RecordedOperation<I, O> operation) {
+        histories.computeIfAbsent(key, name -> new OperationHistory<>()).add(operation);
+    }
+
+    /** The totals of one linearizability check. {@code inconclusive} counts objects that exceeded the step limit. */
+    record CheckSummary(int objects, int operations, int inconclusive) {}
+
+    /** Checks every history and passes a description of each non-linearizable one to {@code onViolation}. */
+    CheckSummary check(Consumer<String> onViolation) {
+        int operations = 0;
+        int inconclusive = 0;
+        for (Map.Entry<String, OperationHistory<I, O>> entry : histories.entrySet()) {
+            List<RecordedOperation<I, O>> history = entry.getValue().operations();
+            operations += history.size();
+            LinearizabilityResult<I, O> result = LinearizabilityChecker.check(model, history, MAX_MODEL_STEPS);
+            if (result instanceof LinearizabilityResult.NotLinearizable<I, O> failure) {
+                onViolation.accept("not linearizable: " + kind + " " + entry.getKey() + "\n  linearizable prefix: "
+                        + format(failure.order()) + "\n  cannot linearize any of: " + format(failure.stuck())
+                        + "\n  full history: " + format(history));
+            } else if (result instanceof LinearizabilityResult.Inconclusive<I, O>) {
+                inconclusive++;
+            }
+        }
+        return new CheckSummary(histories.size(), operations, inconclusive);
+    }
+
+    private String format(List<RecordedOperation<I, O>> operations) {
+        return operations.stream().map(operation -> "\n    " + operation).collect(Collectors.joining());
+    }
+}

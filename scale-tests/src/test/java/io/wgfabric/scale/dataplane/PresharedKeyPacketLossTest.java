@@ -1,0 +1,136 @@
+package io.wgfabric.scale.dataplane;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Durations;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/** Verifies that enabling, rotating and disabling pre-shared keys loses no packets between peers. */
+@Tag("dataplane")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class PresharedKeyPacketLossTest {
+
+    private final FabricCluster cluster = PacketLossTestHarness.sharedCluster();
+    private final KeyRotationDriver rotations = new KeyRotationDriver(cluster);
+    private final PacketLossTestHarness traffic = new PacketLossTestHarness(cluster);
+
+    private FabricNode peer(int number) {
+        return cluster.node("p" + number);
+    }
+
+    private Duration setPresharedKeys(String state) {
+        long start = System.nanoTime();
+        cluster.runCliJson("mesh", "set", "--pre-shared-keys", state);
+        Await.until("all nodes to apply the PSK setting", Await.DEFAULT_TIMEOUT, this::isRotationComplete);
+        return Duration.ofNanos(System.nanoTime() - start);
+    }
+
+    /** Returns whether no node still needs a key rotation. Returns false if the manager is too busy to respond. */
+    private boolean isRotationComplete() {
+        return cluster.restClient().get("/v1/mesh").path("toBeRotated").asLong(-1) == 0
+                && cluster.nodes().stream().allMatch(rotations::isIdle);
+    }
+
+    /** Returns the PSK that each node has configured for each peer, keyed by {@code "node peer"}. */
+    private Map<String, String> presharedKeys() {
+        Map<String, String> names = new HashMap<>();
+        for (FabricNode node : cluster.nodes()) {
+            names.put(node.publicKey(), node.name());
+        }
+        Map<String, String> keys = new TreeMap<>();
+        for (FabricNode node : cluster.nodes()) {
+            WireGuardInterfaceInspector.presharedKeys(node)
+                    .forEach((peer, key) -> keys.put(node.name() + " " + names.getOrDefault(peer, peer), key));
+        }
+        return keys;
+    }
+
+    /** Asserts that every pair has a unique PSK that is the same at both ends. */
+    private void assertUniqueKeyPerPair(Map<String, String> keys) {
+        int nodeCount = cluster.nodes().size();
+        assertEquals(nodeCount * (nodeCount - 1), keys.size(), keys.keySet().toString());
+        assertEquals(nodeCount * (nodeCount - 1) / 2, Set.copyOf(keys.values()).size());
+        keys.forEach((pair, key) -> {
+            String[] ends = pair.split(" ", 2);
+            assertEquals(key, keys.get(ends[1] + " " + ends[0]), pair);
+        });
+    }
+
+    @Test
+    @Order(1)
+    void enablingAndRotatingPsksLosesNoPackets() {
+        List<NodePair> pairs = NodePair.all(cluster.peers());
+        PacketLossTestHarness.TrafficResult outcome =
+                traffic.runDuring("enable and rotate PSKs", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
+                    Duration enableTime = setPresharedKeys("on");
+                    Map<String, String> initialKeys = presharedKeys();
+                    assertUniqueKeyPerPair(initialKeys);
+                    List<Duration> rotationTimes = rotations.rotateWithCli(peer(1), 1);
+                    Map<String, String> rotatedKeys = presharedKeys();
+                    assertUniqueKeyPerPair(rotatedKeys);
+                    initialKeys.forEach((pair, key) -> {
+                        if (pair.contains("p1")) {
+                            assertNotEquals(key, rotatedKeys.get(pair), pair);
+                        } else {
+                            assertEquals(key, rotatedKeys.get(pair), pair);
+                        }
+                    });
+                    return "PSKs enabled on all seven nodes after " + Durations.format(enableTime) + "; key rotation: "
+                            + Durations.format(rotationTimes);
+                });
+        assertEquals(List.of(), outcome.violations());
+    }
+
+    /** The interface is deleted too, so every pre-shared key must come from the agent's stored state. */
+    @Test
+    @Order(2)
+    void agentRestoresPsksWithoutManagers() {
+        Map<String, String> before = presharedKeys();
+        assertUniqueKeyPerPair(before);
+        List<FabricNode> managers = cluster.managers();
+        FabricNode restarted = peer(2);
+        List<NodePair> pairs = NodePair.star(restarted, cluster.peers());
+        try (UdpTrafficDriver flows = UdpTrafficDriver.start(cluster, pairs, PacketLossTestHarness.DATAGRAM_INTERVAL)) {
+            flows.awaitDelivery(direction -> true, Await.DEFAULT_TIMEOUT);
+            managers.forEach(FabricNode::kill);
+            restarted.kill();
+            WireGuardInterfaceInspector.kill(restarted);
+            restarted.restart();
+            Duration reconnectTime = flows.awaitDelivery(direction -> true, Await.DEFAULT_TIMEOUT);
+            assertEquals(before, presharedKeys());
+            PacketLossTestHarness.report(
+                    "restore PSKs without managers", "all pairs recovered after " + Durations.format(reconnectTime));
+        } finally {
+            cluster.restart(managers);
+        }
+    }
+
+    @Test
+    @Order(3)
+    void disablingPsksLosesNoPackets() {
+        Await.until("pending key rotations to finish", Await.DEFAULT_TIMEOUT, this::isRotationComplete);
+        List<NodePair> pairs = NodePair.all(cluster.peers());
+        PacketLossTestHarness.TrafficResult outcome =
+                traffic.runDuring("disable PSKs", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
+                    Duration disableTime = setPresharedKeys("off");
+                    assertEquals(Map.of(), presharedKeys());
+                    return "PSKs removed from all nodes after " + Durations.format(disableTime);
+                });
+        assertEquals(List.of(), outcome.violations());
+    }
+}

@@ -1,0 +1,195 @@
+package io.wgfabric.scale.docs;
+
+import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.toCollection;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Fails the build if a test, benchmark, Maven profile or CI script would never run in {@code .ci/full}.
+ *
+ * <p>It reads sources, because the test classes of other modules are not on this class path.
+ */
+final class CiStageCoverageTest {
+    private static final Path ROOT = Path.of("..");
+    private static final Pattern TEST_METHOD =
+            Pattern.compile("@[\\w.]*\\b(Test|ParameterizedTest|RepeatedTest|TestFactory|TestTemplate)\\b");
+
+    private final String stages = withoutComments(ROOT.resolve(".ci/stages"));
+    private final List<Path> modules = list(ROOT).stream()
+            .filter(directory -> Files.exists(directory.resolve("pom.xml")))
+            .toList();
+
+    @Test
+    void surefireFindsEveryTestClass() {
+        List<Path> misnamed = modules.stream()
+                .flatMap(module -> testSources(module).stream())
+                .filter(file -> TEST_METHOD.matcher(read(file)).find())
+                .filter(file -> !name(file).endsWith("Test.java"))
+                .toList();
+
+        assertEquals(List.of(), misnamed, "Surefire runs only classes whose name ends in Test");
+    }
+
+    @Test
+    void everyTagOfEveryModuleHasAStage() {
+        for (Path module : modules) {
+            Set<String> tags = new TreeSet<>();
+            testSources(module).forEach(file -> tags.addAll(matches("@[\\w.]*\\bTag\\((.+?)\\)", read(file))));
+            for (String call : matches("\\bsuite ('[^']+' \\S+|\\S+ \\S+)", stages)) {
+                assertFalse(
+                        call.matches(".*& *[^! ].*"), "tag expression selects only some tests of a tag: suite " + call);
+                int split = call.lastIndexOf(' ');
+                if (isInReactor(module, matches("([\\w-]+)", call.substring(split)))) {
+                    matches("(?<![!\\w])(\\w+)", call.substring(0, split)).forEach(tag -> tags.remove('"' + tag + '"'));
+                }
+            }
+            assertEquals(Set.of(), tags, "tags in " + name(module) + " that no 'suite' in .ci/stages selects");
+        }
+    }
+
+    /** Returns whether {@code mvn -pl SELECTED -am} includes the module. */
+    private boolean isInReactor(Path module, Set<String> selected) {
+        return selected.contains(name(module))
+                || selected.stream().anyMatch(each -> isInReactor(module, dependencies(each)));
+    }
+
+    private static Set<String> dependencies(String module) {
+        return matches(
+                "<dependency>\\s*<groupId>io.wgfabric</groupId>\\s*<artifactId>(.+?)<",
+                read(ROOT.resolve(module).resolve("pom.xml")));
+    }
+
+    @Test
+    void everyBenchmarkHasAStage() {
+        Set<String> benchmarks = new TreeSet<>();
+        for (Path file : list(ROOT.resolve("scale-tests/src/main/java/io/wgfabric/scale/bench"))) {
+            // The other main classes in this package are servers and clients that the benchmarks start.
+            if (Files.isRegularFile(file)
+                    && read(file).contains("void main(")
+                    && read(file).matches("(?s).*(BenchmarkRun\\.begin\\(|\\bMarkdownTable\\b).*")) {
+                benchmarks.add(name(file).replace(".java", ""));
+            }
+        }
+
+        assertContainsAll(matches("(?m)^ +bench (\\w+)", stages), benchmarks, "benchmarks without a stage");
+    }
+
+    /** A benchmark in the test sources must be a tagged test, because CI calls no main method there. */
+    @Test
+    void everyMainClassInTestSourcesIsUsed() {
+        for (Path module : modules) {
+            List<Path> sources = testSources(module);
+            for (Path program : sources) {
+                if (!name(program).endsWith("Test.java") && read(program).contains("void main(")) {
+                    Pattern use = Pattern.compile("\\b" + name(program).replace(".java", "") + "[.(]");
+                    assertTrue(
+                            sources.stream()
+                                    .anyMatch(file -> !file.equals(program)
+                                            && use.matcher(read(file)).find()),
+                            "no test uses " + program);
+                }
+            }
+        }
+    }
+
+    @Test
+    void everyStageIsInTheFullRun() {
+        Set<String> lanes = matches("(?m)^\\w+=\\(([\\w\\s-]+)\\)", read(ROOT.resolve(".ci/full")));
+
+        assertContainsAll(
+                matches("([\\w-]+)", String.join(" ", lanes)),
+                matches("(?m)^stage_([\\w-]+)\\(", stages),
+                "stages that .ci/full does not list");
+    }
+
+    @Test
+    void everyScriptIsCalled() {
+        Set<String> called = matches("\\.ci/([\\w.-]+)", scripts());
+        called.addAll(Set.of("run", "full"));
+        Set<String> all = list(ROOT.resolve(".ci")).stream()
+                .map(CiStageCoverageTest::name)
+                .collect(toCollection(TreeSet::new));
+
+        assertContainsAll(called, all, "scripts in .ci that nothing calls");
+    }
+
+    @Test
+    void everyOptInProfileIsUsed() {
+        Set<String> profiles = new TreeSet<>();
+        Stream.concat(Stream.of(ROOT), modules.stream())
+                .forEach(module -> profiles.addAll(matches(
+                        "<profile>\\s*<id>([\\w-]+)</id>(?!\\s*<activation>)", read(module.resolve("pom.xml")))));
+
+        assertContainsAll(matches(" -P([\\w-]+)", scripts()), profiles, "Maven profiles that no script activates");
+    }
+
+    /** Returns the code of all CI scripts, without their references to themselves. */
+    private static String scripts() {
+        return list(ROOT.resolve(".ci")).stream()
+                .map(script -> withoutComments(script).replace(".ci/" + name(script), ""))
+                .collect(joining("\n"));
+    }
+
+    private static void assertContainsAll(Collection<String> covered, Set<String> all, String message) {
+        assertFalse(all.isEmpty(), "found nothing to check");
+        assertEquals(
+                List.of(), all.stream().filter(each -> !covered.contains(each)).toList(), message);
+    }
+
+    private static Set<String> matches(String regex, String text) {
+        return Pattern.compile(regex)
+                .matcher(text)
+                .results()
+                .map(match -> match.group(1))
+                .collect(toCollection(TreeSet::new));
+    }
+
+    private static String withoutComments(Path script) {
+        return read(script).replaceAll("(?m)^\\s*#.*$", "");
+    }
+
+    private static String name(Path file) {
+        return String.valueOf(file.getFileName());
+    }
+
+    private static List<Path> testSources(Path module) {
+        try (Stream<Path> files = Files.walk(module.resolve("src/test/java"))) {
+            return files.filter(Files::isRegularFile).toList();
+        } catch (NoSuchFileException e) {
+            return List.of();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static List<Path> list(Path directory) {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static String read(Path file) {
+        try {
+            return Files.readString(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

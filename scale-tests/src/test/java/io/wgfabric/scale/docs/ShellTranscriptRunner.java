@@ -1,0 +1,158 @@
+package io.wgfabric.scale.docs;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.scale.docs.MarkdownShellTranscript.Entry;
+import io.wgfabric.scale.docs.TestHostTerminal.CommandOutput;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceNetwork;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Runs the commands of a documentation transcript, with one network namespace per host. {@code TOKEN} and IDs in a
+ * command are replaced with the values that were printed most recently. Requires root and the prerequisites of
+ * {@code fabric lab}.
+ */
+final class ShellTranscriptRunner implements AutoCloseable {
+    private static final Pattern DAEMON_COMMAND =
+            Pattern.compile("fabric (server (init|join|run)|peer (join|run))\\b.*");
+
+    private static final Pattern WAITING_LINE = Pattern.compile("[Ww]aiting for .*");
+
+    /** Matches read-only commands, which are retried until the cluster has converged. */
+    private static final Pattern READ_ONLY_COMMAND =
+            Pattern.compile("(fabric (\\w+ )?(list|show|status|doctor|routes \\S+)|ping|wg show)\\b(?!.*--approve).*");
+
+    /** Matches the log lines that a manager or agent mixes into its output. */
+    private static final Pattern LOG_LINE = Pattern.compile("[0-9-]{10}T[0-9:.]+Z (DEBUG|INFO|WARN|ERROR) .*");
+
+    /** The documented outputs that give nothing to wait for: empty, or {@code ?} for output not yet recorded. */
+    private static final Set<List<String>> UNSPECIFIED_OUTPUT = Set.of(List.of(), List.of("?"));
+
+    private static final Pattern TOKEN = Pattern.compile("(server|peer) join --token (\\S{40,})");
+    private static final Pattern ID = Pattern.compile("\\b(?:([a-z])-[0-9a-v]{13}|(join):[0-9a-f]{8,})\\b");
+
+    /** How long to retry a command until its output matches. A CA rotation can take up to a minute. */
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(100);
+
+    private final NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.ROUTED);
+    private final Map<String, TestHostTerminal> terminals = new LinkedHashMap<>();
+    private final Map<String, String> tokens = new HashMap<>();
+    private final Map<String, String> ids = new HashMap<>();
+
+    ShellTranscriptRunner(List<String> names) {
+        try {
+            prepare(names);
+        } catch (IOException | RuntimeException e) {
+            network.close();
+            throw new TestClusterException("failed to create the test hosts: " + e.getMessage(), e);
+        }
+    }
+
+    private void prepare(List<String> names) throws IOException {
+        Path sharedDirectory = network.directory().resolve("site");
+        Path bin = Files.createDirectories(sharedDirectory.resolve("bin"));
+        Files.createDirectories(sharedDirectory.resolve("desk"));
+        List<String> javaCommand = new ArrayList<>(JavaCommandLineBuilder.fabric(JavaCommandLineBuilder.FAST_STARTUP));
+        String mainClass = javaCommand.remove(javaCommand.size() - 1);
+        Path launcher = Files.writeString(
+                bin.resolve("fabric"),
+                "#!/bin/sh\nexec '" + String.join("' '", javaCommand) + "' ${FABRIC_JAVA_OPTS-} " + mainClass
+                        + " \"$@\"\n");
+        Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwxr-xr-x"));
+        StringBuilder hosts = new StringBuilder("127.0.0.1 localhost\n");
+        for (String name : names) {
+            String address = "10.77.0." + (11 + terminals.size());
+            terminals.put(
+                    name, new TestHostTerminal(name, network.add(name.replace("-", ""), address), sharedDirectory));
+            hosts.append(address + " " + name + " " + name + ".example.net\n");
+        }
+        Files.writeString(sharedDirectory.resolve("hosts"), hosts);
+    }
+
+    private TestHostTerminal terminal(String name) {
+        TestHostTerminal terminal = terminals.get(name);
+        if (terminal == null) {
+            throw new TestClusterException("host not found: " + name);
+        }
+        return terminal;
+    }
+
+    void crash(String name) {
+        terminal(name).host().powerOff();
+    }
+
+    /** Moves a host to the corresponding address in 10.78.0.0/16. */
+    void changeAddress(String name) {
+        NamespaceHost host = terminal(name).host();
+        network.changeAddress(host, Address.parse(host.address().toString().replace("10.77.", "10.78.")));
+    }
+
+    /** A command as it was run, with the actual IDs, and its output, with join tokens replaced by {@code TOKEN}. */
+    record StepResult(String command, List<String> lines, int status) {}
+
+    StepResult run(Entry entry) {
+        String command = ID.matcher(entry.command())
+                .replaceAll(id -> Matcher.quoteReplacement(ids.getOrDefault(idType(id.group()), id.group())));
+        TestHostTerminal terminal = terminal(entry.host());
+        if (command.equals("^C")) {
+            terminal.interrupt();
+            return new StepResult(command, List.of(), 0);
+        }
+        String line =
+                command.replace("TOKEN", tokens.getOrDefault(command.contains(" server ") ? "server" : "peer", "-"));
+        CommandOutput output;
+        if (DAEMON_COMMAND.matcher(command).matches()) {
+            List<String> shown = entry.output();
+            boolean endsWaiting = !shown.isEmpty()
+                    && WAITING_LINE.matcher(shown.get(shown.size() - 1)).matches();
+            output = terminal.startDaemon(line, endsWaiting);
+        } else {
+            output = terminal.run(line);
+            long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
+            while (READ_ONLY_COMMAND.matcher(command).matches()
+                    && shouldRetry(entry, output)
+                    && System.nanoTime() < deadline) {
+                Await.sleep(Duration.ofMillis(500));
+                output = terminal.run(line);
+            }
+        }
+        String text = output.lines().stream()
+                .filter(each -> !LOG_LINE.matcher(each).matches())
+                .collect(Collectors.joining("\n"));
+        TOKEN.matcher(text).results().forEach(each -> tokens.put(each.group(1), each.group(2)));
+        ID.matcher(text).results().forEach(each -> ids.put(idType(each.group()), each.group()));
+        String shown = TOKEN.matcher(text).replaceAll("$1 join --token TOKEN").replaceAll("#code=\\S+", "#code=CODE");
+        return new StepResult(command, shown.lines().toList(), output.status());
+    }
+
+    private static boolean shouldRetry(Entry entry, CommandOutput output) {
+        return UNSPECIFIED_OUTPUT.contains(entry.output())
+                ? entry.output().isEmpty() && output.status() != 0
+                : !TranscriptMatcher.matches(entry.output(), output.lines());
+    }
+
+    private static String idType(String id) {
+        return id.startsWith("join:") ? "join" : id.substring(0, 1);
+    }
+
+    @Override
+    public void close() {
+        network.close();
+    }
+}

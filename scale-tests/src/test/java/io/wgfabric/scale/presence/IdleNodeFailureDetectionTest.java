@@ -1,0 +1,138 @@
+package io.wgfabric.scale.presence;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ContinuousPing;
+import io.wgfabric.simulation.machine.Durations;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Verifies that failures are still detected promptly while idle nodes skip heartbeats and reconcile passes. */
+@Tag("presence")
+final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
+    /** The number of peers, chosen so that an idle node runs a full reconcile pass every 15 s. */
+    private static final int PEERS = 18;
+
+    private final List<FabricNode> peers = IntStream.rangeClosed(1, PEERS)
+            .mapToObj(number -> addPeer("p" + number))
+            .toList();
+
+    IdleNodeFailureDetectionTest() {
+        super(3, "idle cluster", "result");
+        cluster.awaitMesh();
+    }
+
+    private double heartbeatCount() {
+        return cluster.managers().stream()
+                .flatMap(manager -> cluster.restClient()
+                        .send(manager, "GET", "/metrics", "-", null)
+                        .body()
+                        .lines())
+                .filter(line -> line.startsWith("fabric_http_requests_seconds_count") && line.contains("/v1/heartbeat"))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
+    }
+
+    /** Returns the names of the nodes for which any of the managers reports a matching status. */
+    private Set<String> nodesWithStatus(List<FabricNode> managers, Predicate<String> status) {
+        Set<String> names = new TreeSet<>();
+        for (FabricNode manager : managers) {
+            for (JsonNode row :
+                    cluster.restClient().get(manager, "/v1/nodes").orElseThrow().path("items")) {
+                if (status.test(row.path("status").asString())) {
+                    names.add(row.path("name").asString());
+                }
+            }
+        }
+        return names;
+    }
+
+    private boolean allOnline() {
+        return nodesWithStatus(cluster.managers(), status -> !status.equals("online"))
+                .isEmpty();
+    }
+
+    @Test
+    @Order(1)
+    void nodesStayOnlineWithFewHeartbeats() {
+        await("all nodes to be online", this::allOnline);
+        int nodeCount = cluster.nodes().size();
+        double[] heartbeatsPerNode = {0};
+        // A node that is not idle sends five heartbeats in this interval, plus one or two to a second manager.
+        Await.until("the heartbeat rate to drop to one per interval to each of two managers", () -> {
+            double before = heartbeatCount();
+            assertFalse(
+                    Await.poll(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> !allOnline()),
+                    "all nodes must stay online");
+            heartbeatsPerNode[0] = (heartbeatCount() - before) / nodeCount;
+            return heartbeatsPerNode[0] <= 2.5;
+        });
+        table.addRow("heartbeats per node in 25 s", "%.1f".formatted(heartbeatsPerNode[0]));
+    }
+
+    @Test
+    @Order(2)
+    void reportsDisconnectedAndFrozenNodesOffline() {
+        FabricNode disconnected = peers.get(0);
+        FabricNode frozen = peers.get(1);
+        disconnected.disconnect();
+        frozen.pause();
+        long startNanos = System.nanoTime();
+        for (FabricNode manager : cluster.managers()) {
+            await(
+                    "p1 and p2 to be reported offline",
+                    () -> nodesWithStatus(List.of(manager), "offline"::equals).equals(Set.of("p1", "p2")));
+        }
+        Duration detectionTime = Durations.since(startNanos);
+        disconnected.reconnect();
+        frozen.unpause();
+        table.addRow("time to detect a disconnected and a frozen node", detectionTime);
+        checkLatency("failed nodes are reported offline", 15, detectionTime);
+        await(
+                "p1 and p2 to be back online",
+                () -> nodesWithStatus(cluster.managers(), "offline"::equals).isEmpty());
+    }
+
+    @Test
+    @Order(3)
+    void restoresDeletedPeerEntryOnDemand() {
+        FabricNode source = peers.get(2);
+        FabricNode target = peers.get(3);
+        source.runChecked("wg", "set", FabricNode.INTERFACE, "peer", target.publicKey(), "remove");
+        try (ContinuousPing pings = source.startPing(target.v4(), Duration.ofSeconds(1))) {
+            Duration restoreTime = await("the deleted peer entry to be restored", () -> source.isDirect(target));
+            table.addRow("time to restore a deleted peer entry", restoreTime);
+            checkLatency("a deleted peer entry is restored", 7, restoreTime);
+            pings.awaitReplies(1);
+        }
+    }
+
+    @Test
+    @Order(4)
+    void peersStayOnlineWhenTheirManagerDisconnects() {
+        // The peers watch the manager through which they joined.
+        FabricNode lostManager = cluster.managers().get(0);
+        List<FabricNode> survivors = cluster.managers().subList(1, 3);
+        lostManager.disconnect();
+        Set<String> offline = new TreeSet<>();
+        boolean peerWentOffline = Await.poll(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> {
+            offline.addAll(nodesWithStatus(survivors, "offline"::equals));
+            return offline.stream().anyMatch(name -> !name.equals(lostManager.name()));
+        });
+        assertFalse(peerWentOffline, offline::toString);
+        assertEquals(Set.of(lostManager.name()), offline);
+    }
+}

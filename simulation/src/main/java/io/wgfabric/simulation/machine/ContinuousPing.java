@@ -1,0 +1,84 @@
+package io.wgfabric.simulation.machine;
+
+import io.wgfabric.api.net.Address;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** A continuous background ping, in one or more directions, that measures packet loss. Not thread-safe. */
+public final class ContinuousPing implements AutoCloseable {
+    public static final Duration DEFAULT_INTERVAL = Duration.ofMillis(20);
+
+    /** The number of ping replies to await before a packet loss measurement starts. */
+    private static final int WARMUP_REPLIES = 25;
+
+    private static final String START_SCRIPT = "setsid fping -l -t 2000 -p $2 $3 >$1 2>&1 & echo $!";
+
+    private record Direction(TestMachine from, String file, String pid, Duration interval) {
+        PingStats stats() {
+            return PingStats.parse(from.readFile(file), interval);
+        }
+
+        long replyCount() {
+            PingStats stats = stats();
+            return (long) stats.sent() - stats.lost();
+        }
+    }
+
+    private final List<Direction> directions = new ArrayList<>();
+
+    public ContinuousPing(TestMachine from, Address target, Duration interval) {
+        String file = from.newTempPath();
+        directions.add(new Direction(from, file, from.sh(START_SCRIPT, file, interval.toMillis(), target), interval));
+    }
+
+    /** Takes ownership of the pings of another stream and returns this stream. */
+    public ContinuousPing and(ContinuousPing other) {
+        directions.addAll(other.directions);
+        return this;
+    }
+
+    /** Waits for {@code count} more replies in each direction. */
+    public void awaitReplies(int count) {
+        Map<Direction, Long> baseline =
+                directions.stream().collect(Collectors.toMap(direction -> direction, Direction::replyCount));
+        baseline.forEach((direction, initialCount) -> Await.until(
+                "ping replies on " + direction.from(), () -> direction.replyCount() >= initialCount + count));
+    }
+
+    /** Measures packet loss while an action runs, waiting for replies before and after it. Stops the pings. */
+    public PingStats measureDuring(Runnable action) {
+        try {
+            awaitReplies(WARMUP_REPLIES);
+            action.run();
+            awaitReplies(3 * WARMUP_REPLIES);
+            return stop();
+        } finally {
+            close();
+        }
+    }
+
+    /** Stops the pings and returns their statistics. Throws if no packets were sent. */
+    public PingStats stop() {
+        Optional<PingStats> total = directions.stream().map(Direction::stats).reduce(PingStats::plus);
+        close();
+        return total.filter(stats -> stats.sent() > 0)
+                .orElseThrow(() -> new TestClusterException("fping did not report any packets"));
+    }
+
+    /** Stops the pings without collecting statistics. Idempotent. */
+    @Override
+    public void close() {
+        for (Direction direction : directions) {
+            try {
+                direction.from().sh("kill $1", direction.pid());
+            } catch (TestClusterException e) {
+                // The ping process has already exited with its machine.
+            }
+        }
+        directions.clear();
+    }
+}
