@@ -125,7 +125,12 @@ final class HostsFile {
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);
         int blockStart = text.indexOf(beginMarker);
         int blockEnd = blockStart < 0 ? -1 : text.indexOf(endMarker, blockStart);
-        String suffix = blockEnd < 0 ? "" : text.substring(blockEnd + endMarker.length());
+        String suffix = "";
+        if (blockEnd >= 0) {
+            suffix = text.substring(blockEnd + endMarker.length());
+        } else if (blockStart >= 0) {
+            suffix = withoutNodeNames(text.substring(blockStart + beginMarker.length()));
+        }
         String prefix = blockStart < 0 ? text : text.substring(0, blockStart);
         String tail = (prefix.isEmpty() || prefix.endsWith("\n") || block.isEmpty() ? "" : "\n") + block + suffix;
         if (text.equals(prefix + tail)) {
@@ -139,6 +144,15 @@ final class HostsFile {
             }
             channel.truncate(channel.position());
         }
+    }
+
+    /** Returns the host's own lines from a block whose end marker was lost in an interrupted write or an edit. */
+    private String withoutNodeNames(String text) {
+        String domain = (lastNetmap == null ? DnsSettings.DEFAULT : lastNetmap.dnsOrDefault()).domain();
+        return text.lines()
+                .filter(line -> !line.contains("." + domain + " "))
+                .map(line -> line + "\n")
+                .collect(Collectors.joining());
     }
 
     /** Returns one hosts line per address. The fully qualified name comes first, because reverse lookups return it. */

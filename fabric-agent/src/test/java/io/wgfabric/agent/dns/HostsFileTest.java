@@ -85,6 +85,15 @@ class HostsFileTest {
     }
 
     @Test
+    void keepsHostEntriesAfterBlockWithoutEndMarker() throws IOException {
+        hosts.update(netmap(null, 1, 2));
+        Files.writeString(file, Files.readString(file).replaceAll("# End.*\n", "10.1.1.2 scanner\n"));
+        hosts.update(netmap(null, 2));
+        String text = Files.readString(file);
+        assertTrue(text.endsWith("(wgf0).\n10.1.1.2 scanner\n") && !text.contains("web-1"), text);
+    }
+
+    @Test
     void preservesExternalEditsAndRestoresDeletedBlock() throws IOException {
         Netmap netmap = netmap(null, 1);
         hosts.update(netmap);
