@@ -57,15 +57,16 @@ record UapiSocket(Path path, Duration timeout) {
             }
             key.interestOps(SelectionKey.OP_READ);
             receive(channel, selector, deadline, response);
+            if (response.hasOverflowed()) {
+                throw new NetworkConfigException(
+                        "response from the WireGuard control socket " + path + " exceeds the size limit");
+            }
+            return response.drainOrThrow();
         } catch (IOException e) {
             throw new NetworkConfigException("request to " + path + " failed: " + e.getMessage(), e);
+        } finally {
+            response.wipe();
         }
-        byte[] bytes = response.drain();
-        if (bytes == null) {
-            throw new NetworkConfigException(
-                    "response from the WireGuard control socket " + path + " exceeds the size limit");
-        }
-        return bytes;
     }
 
     private void receive(SocketChannel channel, Selector selector, long deadline, SecretBuffer response)

@@ -64,9 +64,13 @@ public final class SecretBuffer {
     /** Empties the buffer and returns its content, which the caller must zero, or null if it overflowed. */
     public synchronized byte @Nullable [] drain() {
         byte[] content = overflowed ? null : Arrays.copyOf(bytes, length);
+        wipe();
+        return content;
+    }
+
+    public synchronized void wipe() {
         Arrays.fill(bytes, (byte) 0);
         length = 0;
-        return content;
     }
 
     /** Empties a buffer that must not have overflowed and returns its content, which the caller must zero. */
