@@ -380,6 +380,7 @@ final class ReconcileLoop {
         host.applyLeakGuard(routeConfig);
         try {
             tunnel.applyRouting(routeConfig);
+            lastRoutingError = "";
         } catch (NetworkConfigException e) {
             String error = String.valueOf(e.getMessage());
             if (!error.equals(lastRoutingError)) {

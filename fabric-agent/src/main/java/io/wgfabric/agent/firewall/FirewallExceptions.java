@@ -81,7 +81,12 @@ public final class FirewallExceptions {
         }
         previous = requirements;
         checkedNanos = now;
-        applyFirewalldZone(!pools.isEmpty());
+        try {
+            applyFirewalldZone(!pools.isEmpty());
+        } catch (NetworkConfigException e) {
+            LOGGER.log(
+                    Level.WARNING, "Cannot update the firewalld zone of the overlay interfaces: {0}", e.getMessage());
+        }
         for (String program : IPTABLES_COMMANDS) {
             if (ProcessRunner.locate(program) != null) {
                 try {
