@@ -105,6 +105,10 @@ public sealed interface RaftFrame {
                 return rejectReason;
             }
         }
+        if (code != 0) {
+            throw new IllegalArgumentException(
+                    "unknown rejection code " + code + " in a Raft frame from another member");
+        }
         return null;
     }
 }

@@ -1,6 +1,7 @@
 package io.wgfabric.jgroups.stack;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.jgroups.GoldenFiles;
 import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
@@ -56,6 +57,13 @@ class RaftFrameGoldenTest {
                 examples().values().stream().map(Object::getClass).collect(Collectors.toSet());
         assertEquals(Set.of(RaftFrame.class.getPermittedSubclasses()), covered);
         assertEquals(new TreeSet<>(examples().keySet()), new TreeSet<>(GoldenFiles.names("frame")));
+    }
+
+    @Test
+    void unknownRejectionCodeIsNotDecodedAsSuccess() {
+        byte[] frame = RaftFrame.encode(new RaftFrame.QueryResponse(7, RejectReason.BUSY, 0));
+        frame[frame.length - Long.BYTES - 1] = 99;
+        assertThrows(IllegalArgumentException.class, () -> RaftFrame.decode(frame, 0, frame.length));
     }
 
     @Test
