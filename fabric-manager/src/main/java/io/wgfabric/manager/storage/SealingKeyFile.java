@@ -215,8 +215,14 @@ public final class SealingKeyFile {
 
     /** Re-encrypts the file with a new passphrase, or stores it unencrypted if the passphrase is null. */
     public void changePassphrase(byte @Nullable [] passphrase) throws IOException {
+        PassphraseCipher previous = lock;
         lock = passphrase == null ? null : createLock(passphrase);
-        write();
+        try {
+            write();
+        } catch (IOException e) {
+            lock = previous;
+            throw e;
+        }
     }
 
     private void write() throws IOException {
