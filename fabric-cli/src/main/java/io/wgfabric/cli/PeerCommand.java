@@ -228,6 +228,7 @@ final class PeerCommand {
         private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
         @Parameters(
+                arity = "1..*",
                 paramLabel = "CIDR",
                 split = ",",
                 description = "Comma-separated routes to advertise, replacing the current ones. Use"

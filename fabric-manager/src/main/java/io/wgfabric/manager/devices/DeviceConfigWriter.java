@@ -28,7 +28,7 @@ public final class DeviceConfigWriter {
     private static final int MAX_NAME_LENGTH = 11;
 
     private static final Pattern RESERVED_NAME =
-            Pattern.compile("[0-9].*|con|prn|aux|nul|(com|lpt)[0-9]|all|default|lo");
+            Pattern.compile("[0-9].*|con|prn|aux|nul|(com|lpt)[0-9]|all|default|lo", Pattern.CASE_INSENSITIVE);
 
     /**
      * An unrouted IPv6 address for a device that has none, so that its IPv6 traffic cannot bypass the tunnel. Without
