@@ -106,8 +106,7 @@ class ConnectionFloodTest {
         long startNanos = System.nanoTime();
         JsonNode status = ManagerApiClientFactory.forDataDirectory(manager.dataDirectory())
                 .call("GET", "/v1/status", null, JsonNode.class);
-        assertEquals(
-                "m1", status.path("answeredBy").asString(status.path("self").asString("m1")));
+        assertEquals("m1", status.at("/manager/name").asString());
         return (System.nanoTime() - startNanos) / 1_000_000;
     }
 

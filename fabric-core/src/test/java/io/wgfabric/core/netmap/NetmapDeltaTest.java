@@ -15,7 +15,6 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -149,10 +148,12 @@ class NetmapDeltaTest {
                 while (node.stateVersion().isBefore(published.stateVersion())) {
                     PublishedNetmap.PublishedDelta delta = published.nextDelta(node.stateVersion());
                     try {
-                        node = verifier.applyDelta(
-                                node, Objects.requireNonNull(delta).text(), 1);
+                        if (delta == null) {
+                            throw new NetmapGapException("the manager has no delta for this revision");
+                        }
+                        node = verifier.applyDelta(node, delta.text(), 1);
                         deltas++;
-                    } catch (NetmapGapException | NullPointerException e) {
+                    } catch (NetmapGapException e) {
                         node = verifier.verify(published.signed(), 1);
                         gaps++;
                     }

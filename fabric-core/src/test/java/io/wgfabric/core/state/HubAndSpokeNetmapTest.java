@@ -85,9 +85,8 @@ class HubAndSpokeNetmapTest {
 
     @Test
     void spokeNetmapContainsOnlyHubsManagersAndItself() {
-        Set<NodeId> managers =
-                view().nodes().stream().filter(Node::isManager).map(Node::id).collect(Collectors.toSet());
-        assertTrue(members(netmapFor(2)).containsAll(managers));
+        machine.joinManager(machine.token(2, Role.MGMT, 1), 9).orThrow();
+        assertTrue(members(netmapFor(2)).contains(NodeId.of(9)));
         assertTrue(members(netmapFor(2)).containsAll(Set.of(NodeId.of(1), NodeId.of(2))));
         assertFalse(members(netmapFor(2)).contains(NodeId.of(3)));
         assertTrue(members(netmapFor(1)).containsAll(Set.of(NodeId.of(1), NodeId.of(2), NodeId.of(3))));

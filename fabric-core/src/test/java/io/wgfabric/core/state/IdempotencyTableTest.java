@@ -63,10 +63,10 @@ class IdempotencyTableTest {
 
     @Test
     void retainsMinimumNumberOfOutcomes() {
-        IdempotencyTable table = addOutcomes(IdempotencyTable.empty(), 0, Limits.MIN_RETAINED_OUTCOMES, START);
+        IdempotencyTable table = addOutcomes(IdempotencyTable.empty(), 0, 1, START);
         assertNotNull(table.find(key(0)));
         Instant muchLater = START.plus(Limits.OUTCOME_RETENTION.multipliedBy(99));
-        IdempotencyTable later = addOutcomes(IdempotencyTable.empty(), 0, Limits.MIN_RETAINED_OUTCOMES, muchLater);
+        IdempotencyTable later = addOutcomes(table, 1, Limits.MIN_RETAINED_OUTCOMES, muchLater);
         assertNotNull(later.find(key(0)));
     }
 

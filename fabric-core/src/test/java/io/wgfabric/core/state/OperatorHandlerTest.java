@@ -164,6 +164,6 @@ class OperatorHandlerTest {
                 .toString();
         assertTrue(lastEntry.contains("second"), lastEntry);
         assertTrue(lastEntry.contains(OperatorId.of(2).text()), lastEntry);
-        assertFalse(lastEntry.contains("AAAA"), lastEntry);
+        assertFalse(lastEntry.contains("AAAAAAAA") || lastEntry.contains("0".repeat(64)), lastEntry);
     }
 }

@@ -23,11 +23,11 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -56,7 +56,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     private final Path root;
-    private final List<ManagerServer> servers = new ArrayList<>();
+    private final List<ManagerServer> servers = new CopyOnWriteArrayList<>();
 
     public TestCluster(Path root) {
         this.root = root;
