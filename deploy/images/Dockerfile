@@ -24,7 +24,7 @@ COPY collect /build/
 # A training run records the classes that a manager with the CLI, and an agent, load at startup.
 FROM jdk AS classes
 COPY manager/lib /build/lib
-RUN java -Xshare:off -XX:DumpLoadedClassList=/build/manager.list -cp '/build/lib/*' io.wgfabric.cli.cds.CdsTraining \
+RUN java -Xshare:off -XX:DumpLoadedClassList=/build/manager.list -cp '/build/lib/*' io.wgfabric.cli.cds.CdsTrainingRun \
   /build/agent.list
 
 FROM jdk AS manager-java

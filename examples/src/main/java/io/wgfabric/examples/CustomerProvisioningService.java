@@ -1,7 +1,7 @@
 package io.wgfabric.examples;
 
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
@@ -24,8 +24,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The business logic of an example shop that sells edge boxes. A customer's boxes can reach only each other.
- * Thread-safe.
+ * The business logic of an example shop that sells edge devices. A customer's devices (boxes) can reach only each
+ * other. Thread-safe.
  */
 final class CustomerProvisioningService {
     /** The header that carries the staff API key. A real shop would have its own user authentication. */
@@ -33,14 +33,14 @@ final class CustomerProvisioningService {
 
     private static final Actor SHOP_ACTOR = Actor.application("shop");
 
-    /** An edge box as returned by the shop's API. */
+    /** An edge device as returned by the example shop's API. */
     record BoxSummary(NodeName name, List<Address> addresses, Instant joined) {}
 
     private final Supplier<EmbeddedFabric> fabric;
     private final Bytes keyDigest;
 
     /**
-     * Creates the shop.
+     * Creates the example shop service, which sells machines that join the cluster.
      *
      * @param fabric throws {@link UnavailableException} while the manager is starting
      */
@@ -65,7 +65,7 @@ final class CustomerProvisioningService {
         return Objects.requireNonNull(System.getenv(name), () -> "environment variable " + name + " must be set");
     }
 
-    /** Returns whether the key is the staff key. Comparing digests prevents timing from leaking the key. */
+    /** Returns whether the caller presented the shop staff's API key. Comparing digests prevents timing attacks. */
     boolean isStaff(@Nullable String presentedKey) {
         return presentedKey != null && digest(presentedKey).equals(keyDigest);
     }
@@ -75,8 +75,8 @@ final class CustomerProvisioningService {
     }
 
     /**
-     * Places a customer's order and returns the token with which the ordered edge boxes join the cluster. A retry
-     * within a minute returns the same token on any member.
+     * Creates the join token for the machines in a customer's order. A retry within a minute returns the same token on
+     * any member.
      */
     CompletionStage<String> sell(String customer, String order, int boxes) {
         CreateTokenRequest tokenRequest =
@@ -99,6 +99,6 @@ final class CustomerProvisioningService {
         if (cause instanceof UnavailableException) {
             return 503;
         }
-        return cause instanceof RejectedException || cause instanceof IllegalArgumentException ? 400 : 500;
+        return cause instanceof CommandRejectedException || cause instanceof IllegalArgumentException ? 400 : 500;
     }
 }

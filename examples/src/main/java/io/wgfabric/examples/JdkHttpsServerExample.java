@@ -13,7 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * An example edge box shop that embeds a manager in the JDK's built-in HTTPS server. Edge boxes and staff share one port.
+ * An example of embedding a manager in the JDK's built-in HTTPS server. The application is an online shop that sells
+ * edge devices. Edge devices and staff share one port.
  *
  * <pre>
  * POST /customers/CUSTOMER/orders/ORDER/BOXES    returns a join token

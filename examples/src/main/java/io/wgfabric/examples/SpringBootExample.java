@@ -1,6 +1,6 @@
 package io.wgfabric.examples;
 
-import io.wgfabric.api.RejectedException;
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.manager.EmbeddedManager;
 import java.util.List;
@@ -21,8 +21,8 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
 /**
- * An example edge box shop that embeds a manager in Spring Boot. It has the same routes as {@link JdkHttpsServerExample}.
- * Spring discovers the library's Jackson module automatically.
+ * An example online shop for edge devices that embeds a manager in Spring Boot. It has the same routes as {@link
+ * JdkHttpsServerExample}. Spring discovers the library's Jackson module automatically.
  */
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableAutoConfiguration
@@ -71,7 +71,7 @@ public class SpringBootExample {
             return shop;
         }
 
-        @ExceptionHandler({UnavailableException.class, RejectedException.class, IllegalArgumentException.class})
+        @ExceptionHandler({UnavailableException.class, CommandRejectedException.class, IllegalArgumentException.class})
         ResponseEntity<String> handleError(RuntimeException failure) {
             return ResponseEntity.status(CustomerProvisioningService.statusOf(failure))
                     .body(failure.getMessage());

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringBootVersion;
 
-/** Checks that the code in the documentation compiles and runs, and that the BOM lists all published modules. */
+/**
+ * Checks that the code in the documentation compiles and runs. Also checks that the BOM lists all published modules.
+ */
 class EmbeddingGuideTest {
     private static final Path ROOT = Path.of("..");
     private static final Duration PROGRAM_TIMEOUT = Duration.ofMinutes(2);
@@ -32,7 +34,10 @@ class EmbeddingGuideTest {
     private static final Pattern CLASS = Pattern.compile("public class (\\w+)");
     private static final Pattern MODULE = Pattern.compile("<module>([^<]*)</module>");
 
-    /** Modules that the BOM omits: the BOM itself, the distribution, the examples and the tests. */
+    /**
+     * The Maven modules that are not listed in the BOM. These are the BOM itself, the distribution, the examples and
+     * the tests.
+     */
     private static final Set<String> UNPUBLISHED_MODULES = Set.of("fabric-bom", "dist", "examples", "scale-tests");
 
     private static List<String> codeBlocks(String document, String language) throws IOException {
@@ -43,7 +48,10 @@ class EmbeddingGuideTest {
         return pattern.matcher(text).results().map(match -> match.group(1)).toList();
     }
 
-    /** The guide's servers need fixed ports, so this test only compiles them; {@code .ci/release} runs them. */
+    /**
+     * Checks the code examples in the embedding guide. The server examples need fixed ports, so they are only compiled
+     * here; {@code .ci/release} runs them.
+     */
     @Test
     void examplesCompileAndPrintDocumentedOutput(@TempDir Path directory) throws IOException {
         List<String> arguments = new ArrayList<>(
@@ -63,8 +71,9 @@ class EmbeddingGuideTest {
     /** Runs a program in a new JVM and returns its standard output. */
     private static String run(String classPath, String mainClass) {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-        var command = ExternalCommands.args(java, JavaCommandLineBuilder.FAST_STARTUP, "-cp", classPath, mainClass);
-        ExternalCommands.Result result = ExternalCommands.run(PROGRAM_TIMEOUT, Map.of(), command);
+        var command =
+                ExternalCommandRunner.args(java, JavaCommandLineBuilder.FAST_STARTUP, "-cp", classPath, mainClass);
+        ExternalCommandRunner.Result result = ExternalCommandRunner.run(PROGRAM_TIMEOUT, Map.of(), command);
         assertTrue(result.ok(), result.err());
         return result.out();
     }

@@ -6,29 +6,32 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
-/** Starts an example shop as several processes and calls its staff API with curl. */
+/** Runs an example application as several processes and calls its HTTP API with curl. */
 final class ExampleApplicationDriver {
     private static final String STAFF_KEY = "test staff key";
 
-    /** Disables the JDK server's reverse DNS lookup of each client, because the test network has no DNS server. */
+    /**
+     * The JVM option that disables reverse DNS lookups. The JDK server would look up each client, but the test network
+     * has no DNS server.
+     */
     private static final String NO_DNS_OPTION = "-Djdk.net.hosts.file=/etc/hosts";
 
     private ExampleApplicationDriver() {}
 
-    /** Starts the shop; {@code extraEnvironment} gives further variables for the member at an address. */
+    /** Starts a cluster of the example shop application, with extra environment variables for each host. */
     static FabricCluster start(
             FabricCluster.Builder plan, Class<?> application, Function<Address, List<String>> extraEnvironment) {
         return plan.withEmbeddedApp("Shop is ready.", (self, members) -> {
                     String addresses = members.stream().map(Address::toString).collect(Collectors.joining(","));
-                    var jvmOptions = ExternalCommands.args(JavaCommandLineBuilder.FAST_STARTUP, NO_DNS_OPTION);
-                    return ExternalCommands.args(
+                    var jvmOptions = ExternalCommandRunner.args(JavaCommandLineBuilder.FAST_STARTUP, NO_DNS_OPTION);
+                    return ExternalCommandRunner.args(
                             "env",
                             "SHOP_MEMBERS=" + addresses,
                             "SHOP_SECRET=" + "0123456789abcdef".repeat(2),
@@ -39,20 +42,20 @@ final class ExampleApplicationDriver {
                 .start();
     }
 
-    static ExternalCommands.Result request(FabricNode member, String key, String method, String path) {
+    static ExternalCommandRunner.Result request(FabricNode member, String key, String method, String path) {
         String header = CustomerProvisioningService.KEY_HEADER + ": " + key;
         String url = "https://" + member.apiAddress() + "/customers/" + path;
         return member.machine()
                 .run("curl", "-ksS", "--fail-with-body", "--noproxy", "*", "-X", method, "-H", header, url);
     }
 
-    /** Places an order and retries until it succeeds, as a client would on a 503 during an election. */
+    /** Places an order, retrying until it succeeds. A real client also retries on a 503 during an election. */
     static String sell(FabricNode member, String customer, String order, int boxes) {
         return Await.value(
                 member + " accepts the order",
                 () -> Optional.of(request(member, STAFF_KEY, "POST", customer + "/orders/" + order + "/" + boxes))
-                        .filter(ExternalCommands.Result::ok)
-                        .map(ExternalCommands.Result::out));
+                        .filter(ExternalCommandRunner.Result::ok)
+                        .map(ExternalCommandRunner.Result::out));
     }
 
     static JsonNode boxes(FabricNode member, String customer) {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests both example shops as processes on loopback. {@link ExampleEndToEndTest} tests them with real agents. */
+/** Tests both example applications on loopback. {@link ExampleEndToEndTest} tests them with real agents. */
 @Tag("host")
 class ExampleApplicationTest {
     private static FabricCluster start(Class<?> application, int members) {

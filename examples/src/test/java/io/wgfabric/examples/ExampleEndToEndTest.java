@@ -10,7 +10,7 @@ import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ParallelTasks;
+import io.wgfabric.simulation.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.machine.PingStats;
 import java.util.List;
 import java.util.Set;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the example shop with three server processes and real agents in network namespaces. Requires root. */
 @Tag("embedding")
 class ExampleEndToEndTest {
-    /** The number of edge boxes that each of the two test customers orders. */
+    /** The number of peer machines per test customer. Two customers order them from the example shop. */
     private static final int BOXES = Integer.getInteger("boxes", 10);
 
     @ParameterizedTest
@@ -77,7 +77,7 @@ class ExampleEndToEndTest {
         List<Address> foreignAddresses =
                 foreignBoxes.stream().map(FabricNode::v4).toList();
         assertConnected(tenantBoxes);
-        ParallelTasks.map(tenantBoxes, box -> {
+        ParallelTaskRunner.map(tenantBoxes, box -> {
             assertEquals(Set.copyOf(foreignAddresses), box.machine().unreachable(foreignAddresses));
             String status = box.runCli("peer", "status", "-o", "json").toString();
             foreignBoxes.forEach(other -> assertFalse(status.contains("\"" + other.name() + "\""), status));
@@ -87,14 +87,16 @@ class ExampleEndToEndTest {
 
     private static void assertConnected(List<FabricNode> tenantBoxes) {
         List<Address> addresses = tenantBoxes.stream().map(FabricNode::v4).toList();
-        ParallelTasks.map(
+        ParallelTaskRunner.map(
                 tenantBoxes,
                 box -> Await.until(
                         box + " reaches all boxes of its tenant",
                         () -> box.machine().unreachable(addresses).isEmpty()));
     }
 
-    /** Waits until every box has a session with all hubs, so that reconnecting is not mistaken for rotation loss. */
+    /**
+     * Waits until every node has a WireGuard session with every hub. Any later packet loss is then due to key rotation.
+     */
     private static void awaitAllHubs(List<FabricNode> boxes) {
         String countSessions = "wg show wgf0 latest-handshakes | grep -cvw 0 || :";
         for (FabricNode box : boxes) {

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A simulated edge box that joins like {@code fabric peer join} but creates no interface. */
+/** A simulated customer machine that joins like {@code fabric peer join} but creates no interface. */
 final class FakeCustomerPeer {
     private FakeCustomerPeer() {}
 

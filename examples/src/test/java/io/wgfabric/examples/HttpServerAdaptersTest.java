@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.WebServer;
 
-/** Tests that every HTTP server in which a manager can be mounted supports all requests that an agent makes. */
+/** Tests an agent's requests against each supported HTTP server that can host a manager. */
 @Timeout(120)
 class HttpServerAdaptersTest {
     private enum ServerType {

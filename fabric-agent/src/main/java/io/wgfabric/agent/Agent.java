@@ -89,7 +89,7 @@ public final class Agent implements AutoCloseable {
     public static Agent start(NodeStore store, List<String> preferredManagers) throws IOException {
         String interfaceName = store.identity().interfaceName();
         if (interfaceName == null) {
-            throw new IOException("this node is not part of the mesh");
+            throw new IOException("cannot start the agent: this node was set up without a WireGuard interface");
         }
         var tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
         return start(store, preferredManagers, tunnel);
@@ -114,7 +114,7 @@ public final class Agent implements AutoCloseable {
         return agent;
     }
 
-    /** Loads the stored netmap, so that the agent can start while no manager is reachable. */
+    /** Loads the stored netmap. This lets the agent start while no manager is reachable. */
     void restoreNetmap(List<String> preferredManagers) throws IOException {
         store.netmapFile().read().ifPresent(stored -> receiver.restore(stored, preferredManagers));
         Netmap restored = receiver.netmap();

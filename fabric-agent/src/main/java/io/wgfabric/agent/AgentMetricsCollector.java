@@ -58,7 +58,10 @@ final class AgentMetricsCollector {
                 status.observedAt());
     }
 
-    /** Counts key rotations by watching the main key. None is missed, as each outlasts the collection interval. */
+    /**
+     * Returns the number of WireGuard key rotations seen so far. Each change of the main interface's key counts as one.
+     * None is missed, as each outlasts the collection interval.
+     */
     private long countRotations() {
         PublicKey current = keys.get().main().publicKey();
         if (!current.equals(mainKey)) {

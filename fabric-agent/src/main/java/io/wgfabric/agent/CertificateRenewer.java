@@ -37,7 +37,7 @@ public final class CertificateRenewer {
     private final ControlPlaneClient client;
     private final InstantSource clock;
 
-    /** Measures retry delays, so that a jump of the wall clock cannot postpone a retry for days. */
+    /** The clock for retry delays. A jump of the wall clock could otherwise postpone a retry for days. */
     private final InstantSource monotonicClock;
 
     private CertificateStatus status;
@@ -47,7 +47,7 @@ public final class CertificateRenewer {
     private int generation;
     private Instant nextAttempt = Instant.MIN;
 
-    /** When to request a certificate from the active CA after a CA rotation, or null if the node has one. */
+    /** The time at which to renew this node's certificate after a CA rotation. Null if none is needed. */
     private @Nullable Instant caSwitchTime;
 
     private boolean rejectedAsExpired;
@@ -65,7 +65,10 @@ public final class CertificateRenewer {
         status = CertificateStatus.of(activeCertificate, activeTrustBundle);
     }
 
-    /** Caches what every heartbeat needs to know about the stored certificate, until its files change. */
+    /**
+     * Cached facts about this node's certificate. Every heartbeat needs them. They are valid until the certificate
+     * files change.
+     */
     private record CertificateStatus(
             X509Certificate certificate, TrustBundle trustBundle, Instant dueAt, boolean issuedByActiveCa) {
         static CertificateStatus of(X509Certificate certificate, TrustBundle trustBundle) {
@@ -125,12 +128,12 @@ public final class CertificateRenewer {
         return changed;
     }
 
-    /** Returns the sequence number of the CA that issued the node's certificate, or 0 if that CA is untrusted. */
+    /** Returns the version number of the CA that issued this node's certificate. Zero if that CA is untrusted. */
     public synchronized int caGeneration() {
         return generation;
     }
 
-    /** Returns whether it is this node's turn to get a certificate from the new CA after a CA rotation. */
+    /** Returns whether this node should now request a certificate from the new CA. Applies after a CA rotation. */
     private boolean isCaSwitchDue(Instant now) {
         if (status.issuedByActiveCa()) {
             caSwitchTime = null;
@@ -142,7 +145,7 @@ public final class CertificateRenewer {
         return !now.isBefore(caSwitchTime);
     }
 
-    /** Returns 1% of the certificate's lifetime, at most one minute, which allows about 30 attempts or more. */
+    /** Returns the delay between renewal attempts: 1% of the certificate's lifetime, at most one minute. */
     private static Duration retryDelay(X509Certificate certificate) {
         Instant start = certificate.getNotBefore().toInstant();
         Duration lifetime = Duration.between(start, certificate.getNotAfter().toInstant());

@@ -3,7 +3,7 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.dns.DnsConfigurator;
-import io.wgfabric.agent.firewall.FirewallExceptions;
+import io.wgfabric.agent.firewall.FirewallAllowRules;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
@@ -25,8 +25,8 @@ public final class ClusterLeaveClient {
     private ClusterLeaveClient() {}
 
     /**
-     * Removes the node from the cluster, then deletes its interfaces and erases its data directory. A running agent
-     * detects this and exits.
+     * Removes this node from the cluster. Then deletes the node's interfaces and erases its data directory. A running
+     * agent detects this and exits.
      *
      * @throws ControlPlaneException if no manager is reachable, in which case nothing has changed
      * @throws NetworkConfigException if the interfaces cannot be deleted
@@ -60,7 +60,7 @@ public final class ClusterLeaveClient {
                     .set(ForwardingConfigurator.Config.NONE);
             new PacketFilter(firewall, interfaceName, interfaces).apply(null);
             new DnsConfigurator(interfaceName).clear();
-            new FirewallExceptions(interfaces).apply(List.of(), false);
+            new FirewallAllowRules(interfaces).apply(List.of(), false);
             RouteConfig noRoutes = RouteConfig.empty(ports);
             tunnel.applyRouting(noRoutes);
             new OverlayTrafficLeakGuard(firewall, interfaceName).apply(noRoutes);

@@ -44,7 +44,7 @@ final class DesiredStateFactory {
     private DesiredStateFactory() {}
 
     /**
-     * What this host knows beyond the netmap that affects its WireGuard configuration.
+     * The host-local inputs to the WireGuard configuration. The netmap does not contain them.
      *
      * @param hub see {@link PathSelector#hub}
      * @param attached the subnets directly attached to other interfaces, which are never routed through a peer
@@ -63,7 +63,7 @@ final class DesiredStateFactory {
         }
     }
 
-    /** Returns the desired interface state at startup, before any path to a peer has been probed. */
+    /** Returns the desired WireGuard state at startup. No path to a peer has been probed at that point. */
     static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys) {
         return of(netmap, self, keys, List.of());
     }
@@ -159,7 +159,7 @@ final class DesiredStateFactory {
                 .toList();
     }
 
-    /** Returns the subnet routes of other spokes, which a spoke reaches through its hub. */
+    /** Returns the subnet routes that this node reaches through its hub. They belong to other spokes. */
     private static List<Prefix> routesViaHub(Netmap netmap, Member self, LocalContext context) {
         return netmap.routesViaHubs().stream()
                 .filter(route -> !routes(self).contains(route) && !context.isAttached(route))
@@ -180,7 +180,10 @@ final class DesiredStateFactory {
                 .toList();
     }
 
-    /** Returns the inbound traffic that the access policy allows to this node, or null if all traffic is allowed. */
+    /**
+     * Returns this node's packet filter configuration. It describes the inbound traffic that the access policy allows.
+     * Null if all traffic is allowed.
+     */
     static PacketFilter.@Nullable Config filterScope(Netmap netmap, Member self) {
         List<FilterRule> rules = netmap.filterRulesFor(self).orElse(null);
         if (rules == null) {
@@ -226,7 +229,7 @@ final class DesiredStateFactory {
         return member.routes() == null ? List.of() : member.routes();
     }
 
-    /** Returns the private key and listen port of the main or spare WireGuard interface. */
+    /** Returns the private key and listen port for one of this node's two WireGuard interfaces. */
     private static InterfaceKeyAndPort slotKey(Member self, WireGuardKeys keys, InterfaceSlot slot) {
         // The phase that installs a new key starts once all online nodes have left the interface.
         KeyRotation.Phase switchPhase =
@@ -235,10 +238,10 @@ final class DesiredStateFactory {
     }
 
     /**
-     * Returns the private key for the main or spare interface, normally the one that matches the netmap. The spare slot
-     * gets its next key before publication, because no peer uses it yet. The main slot does not: changing its key ends
-     * its sessions, and if the rotation were then aborted, peers would move back to sessions that still look alive to
-     * them.
+     * Returns the private key to configure on a WireGuard interface. This is normally the key that matches the netmap.
+     * The spare slot gets its next key before publication, because no peer uses it yet. The main slot does not:
+     * changing its key ends its sessions, and if the rotation were then aborted, peers would move back to sessions that
+     * still look alive to them.
      */
     private static PrivateKey key(Member self, WireGuardKeys keys, InterfaceSlot slot) {
         PrivateKey next = keys.next(slot);
@@ -258,7 +261,9 @@ final class DesiredStateFactory {
         return self.rotation() == null ? null : self.rotation().phase();
     }
 
-    /** Returns whether the netmap lists a key for this node that it does not have and no rotation will replace. */
+    /**
+     * Returns whether this node lacks the private key for one of its public keys. Always false during a key rotation.
+     */
     static boolean isMissingKeys(Member self, WireGuardKeys keys) {
         Set<PublicKey> held = keys.allPublic();
         return self.rotation() == null
@@ -266,15 +271,18 @@ final class DesiredStateFactory {
     }
 
     /**
-     * Returns whether the node is setting up its spare WireGuard interface for a key rotation. A rotating node sets it
-     * up before peers learn the key, so that their first handshake succeeds.
+     * Returns whether the node is setting up a second WireGuard interface for a key rotation. It does so before peers
+     * learn the key, so that their first handshake succeeds.
      */
     private static boolean preparesSpare(Member self) {
         KeyRotation.Phase phase = phase(self);
         return phase == KeyRotation.Phase.REKEY_SPARE || phase == KeyRotation.Phase.READY;
     }
 
-    /** Returns the PSK shared with a peer, or null if it is not fetched yet or this node's key is unpublished. */
+    /**
+     * Returns the pre-shared key for a peer. Null until that key has been fetched and the netmap lists this node's
+     * current public key.
+     */
     private static @Nullable PresharedKey psk(
             Member self,
             Member member,

@@ -25,7 +25,7 @@ import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.core.storage.NodeDirectory;
+import io.wgfabric.core.storage.NodeDataDirectory;
 import io.wgfabric.core.storage.NodeFile;
 import io.wgfabric.core.wire.DeviceApiMessages.DeviceKey;
 import io.wgfabric.core.wire.DeviceApiMessages.GatewayKeys;
@@ -58,13 +58,16 @@ final class DeviceGateway {
     private static final Logger LOGGER = System.getLogger(DeviceGateway.class.getName());
     private static final int KEEPALIVE_SECONDS = 25;
 
-    /** The time that a device's handshake may take to be reported to the managers. */
+    /** How long it may take to report an agentless client's WireGuard handshake to the managers. */
     private static final Duration REPORT_LAG = Duration.ofSeconds(5);
 
-    /** A device's last handshake that was reported to the managers, and the position of that report. */
+    /**
+     * The last report sent to the managers about a WireGuard client. Holds the reported handshake time and the report's
+     * sequence number.
+     */
     private record LastReport(@Nullable Instant handshake, long sequence) {}
 
-    private final NodeDirectory directory;
+    private final NodeDataDirectory directory;
     private final IdentityStore.Identity identity;
     private final InstantSource clock;
     private final AtomicReference<@Nullable GatewayKeys> fetched = new AtomicReference<>();
@@ -90,7 +93,8 @@ final class DeviceGateway {
             // The stored keys let a gateway start while no manager is reachable.
             keys = directory.read(NodeFile.GATEWAY_KEYS, GatewayKeys.class);
         } catch (IOException e) {
-            String message = "Cannot read the stored keys of the device gateway; a manager must provide them: {0}";
+            String message = "Cannot read the stored WireGuard keys of this gateway;"
+                    + " they must be fetched from a manager: {0}";
             LOGGER.log(Level.DEBUG, message, e.getMessage());
         }
     }
@@ -99,18 +103,22 @@ final class DeviceGateway {
         void run() throws IOException;
     }
 
-    /** Logs a failure instead of throwing it, so that a broken gateway does not disrupt the mesh. */
+    /** Runs an action and logs any failure. A broken gateway must not disrupt the mesh. */
     private void runLoggingErrors(IoAction action) {
         try {
             action.run();
         } catch (IOException | NetworkConfigException e) {
-            String message = "Gateway cannot serve devices: " + e.getMessage();
+            String message =
+                    "This gateway node cannot serve its devices (agentless WireGuard clients): " + e.getMessage();
             LOGGER.log(message.equals(lastError) ? Level.DEBUG : Level.ERROR, message);
             lastError = message;
         }
     }
 
-    /** Removes the WireGuard entries of devices that are no longer allowed, or to which a new handshake is due. */
+    /**
+     * Removes stale peers from the WireGuard interface for agentless clients. A peer is stale if it is no longer
+     * allowed or needs a new handshake.
+     */
     void removeStalePeers(Netmap netmap, Member self) {
         GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
         GatewayKeys currentKeys = keys;
@@ -146,7 +154,7 @@ final class DeviceGateway {
         return handshake != null && handshake.plus(REPORT_LAG).isAfter(clock.instant());
     }
 
-    /** Reconciles the device interface with the netmap, for the devices whose keys are available. */
+    /** Configures the WireGuard interface for clients that run no agent. Clients without a known PSK are skipped. */
     void reconcile(Netmap netmap, Member self, int mtu, LocalNetworkMonitor networks) {
         GatewaySettings gateways = netmap.gateways();
         if (gateways == null || !self.isGateway() || !networks.hasHostInterface()) {
@@ -182,7 +190,10 @@ final class DeviceGateway {
         });
     }
 
-    /** Returns the desired state of the device interface. Devices whose PSK is not known yet are omitted. */
+    /**
+     * Returns the desired state of the WireGuard interface for agentless clients (devices). Devices whose PSK is not
+     * known yet are omitted.
+     */
     private DesiredWireGuardState desired(
             Netmap netmap, Member self, GatewaySettings gateways, GatewayKeys currentKeys, int mtu) {
         Map<NodeId, PresharedKey> psks = new HashMap<>();
@@ -239,7 +250,11 @@ final class DeviceGateway {
         return tunnel;
     }
 
-    /** Deletes the device interface and its keys, and returns all UDP ports that this node's WireGuard has used. */
+    /**
+     * Deletes the WireGuard interface that serves agentless clients, and its keys.
+     *
+     * @return the UDP ports of all of this node's WireGuard interfaces, including the deleted one
+     */
     Set<Integer> tearDown() throws IOException {
         Set<Integer> ports = new TreeSet<>(List.of(identity.mainPort(), identity.sparePort()));
         GatewayKeys currentKeys = keys;
@@ -254,7 +269,7 @@ final class DeviceGateway {
         return ports;
     }
 
-    /** Stops monitoring the device interface and leaves it up. */
+    /** Stops managing the WireGuard interface that serves agentless clients, without deleting it. */
     void release() {
         if (tunnel != null) {
             tunnel.release();
@@ -262,12 +277,15 @@ final class DeviceGateway {
         }
     }
 
-    /** Returns whether keys must be fetched from a manager. Thread-safe. */
+    /**
+     * Returns whether this gateway still needs keys from a manager. These are its own WireGuard key and its clients'
+     * PSKs. Thread-safe.
+     */
     boolean isMissingKeys() {
         return missingKeys;
     }
 
-    /** Stores the gateway keys fetched from a manager, for the next reconcile pass to apply. Thread-safe. */
+    /** Stores the gateway keys fetched from a manager. The next reconcile pass applies them. Thread-safe. */
     void setKeys(GatewayKeys newKeys) {
         fetched.set(newKeys);
         keysListener.run();
@@ -277,13 +295,16 @@ final class DeviceGateway {
         keysListener = listener;
     }
 
-    /** Sets the devices with which this gateway initiates a handshake. Thread-safe. */
+    /** Sets the agentless WireGuard clients with which this node initiates a handshake. Thread-safe. */
     void setDialTargets(List<DeviceEndpoint> devices) {
         dialTargets = devices.stream()
                 .collect(toMap(DeviceEndpoint::device, DeviceEndpoint::endpoint, (first, second) -> first));
     }
 
-    /** Lists devices for the next heartbeat, new handshakes first. Called on the reporter thread. */
+    /**
+     * Returns the tunnel status of agentless clients (devices). The result goes into the next heartbeat. Devices with a
+     * new handshake come first. Called on the reporter thread.
+     */
     List<DeviceTunnelReport> report() {
         Map<NodeId, ObservedPeer> connected = connectedDevices;
         lastReports.entrySet().removeIf(device -> {

@@ -8,7 +8,7 @@ import io.wgfabric.agent.system.AgentClock;
 import io.wgfabric.agent.system.LogBackoff;
 import io.wgfabric.agent.underlay.EndpointDiscovery;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
-import io.wgfabric.agent.underlay.UnderlayAddresses;
+import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -31,8 +31,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks this host's underlay addresses, and publishes a peer's endpoints when they change. A manager's endpoints are
- * published by its server process. Confined to the reporter thread.
+ * Tracks this host's underlay addresses. On a peer, it also reports endpoint changes to the managers. A manager's
+ * endpoints are published by its server process. Confined to the reporter thread.
  */
 final class EndpointPublisher {
     private static final Logger LOGGER = System.getLogger(EndpointPublisher.class.getName());
@@ -40,7 +40,10 @@ final class EndpointPublisher {
     /** The heartbeat interval while this node's endpoints are still being discovered. */
     static final Duration DISCOVERY_INTERVAL = Duration.ofMillis(500);
 
-    /** How long after startup a node sends fast heartbeats while it waits to learn its public endpoint. */
+    /**
+     * How long after startup a node sends heartbeats more often. It does so only while it waits to learn its public
+     * endpoint.
+     */
     private static final Duration STARTUP_PERIOD = Duration.ofSeconds(10);
 
     private final IdentityStore.Identity identity;
@@ -56,7 +59,7 @@ final class EndpointPublisher {
     /** This host's addresses. Null if they need to be rediscovered, and always on a manager. */
     private @Nullable List<Address> addresses;
 
-    /** Whether any manager has observed this node's endpoint over WireGuard. */
+    /** Whether any manager's WireGuard interface has seen this node's IP address and port. */
     private boolean observedByManager;
 
     EndpointPublisher(
@@ -77,7 +80,10 @@ final class EndpointPublisher {
         addresses = null;
     }
 
-    /** Rereads this host's attached subnets if necessary, and resolves the managers' host names. */
+    /**
+     * Refreshes the agent's information about the underlay network. Rereads this host's attached subnets if necessary,
+     * and resolves the managers' host names.
+     */
     void refreshUnderlay(@Nullable Netmap netmap, boolean subnetsDue, boolean leakCheckDue) {
         if (netmap != null && (addresses == null || subnetsDue)) {
             addresses = null;
@@ -89,14 +95,17 @@ final class EndpointPublisher {
         routing.resolve(client.managers());
     }
 
-    /** Records the endpoint from which a manager sees this node's WireGuard packets, or null if it sees none. */
+    /**
+     * Records this node's WireGuard endpoint as seen by a manager. {@code endpoint} is null if the manager sees no
+     * packets from this node.
+     */
     void onObserved(String manager, @Nullable Endpoint endpoint) {
         observedByManager |= endpoint != null;
         discovery.observe(manager, endpoint);
     }
 
     /**
-     * Publishes the endpoints if they have changed.
+     * Sends this node's WireGuard endpoints to the managers if they have changed.
      *
      * @param stunDue whether to query STUN first, if no manager has observed this node
      * @param queryManager asks the given manager for this node's endpoint and passes it to {@link #onObserved}
@@ -107,7 +116,7 @@ final class EndpointPublisher {
             return false;
         }
         List<Address> localAddresses =
-                addresses == null ? UnderlayAddresses.discover(identity.advertise(), client.managers()) : addresses;
+                addresses == null ? UnderlayAddressFinder.discover(identity.advertise(), client.managers()) : addresses;
         addresses = localAddresses;
         discovery.retain(client.managers());
         if (stunDue && !observedByManager) {
@@ -138,8 +147,8 @@ final class EndpointPublisher {
     }
 
     /**
-     * Asks a manager over STUN whether this node is behind a NAT, which works before any tunnel exists. WireGuard's
-     * port cannot be shared, so the result assumes that the NAT preserves port numbers, as most do.
+     * Sends a STUN request to a manager to detect a NAT. This works before any tunnel exists. WireGuard's port cannot
+     * be shared, so the result assumes that the NAT preserves port numbers, as most do.
      */
     private void queryStun(String manager) {
         InetSocketAddress server =

@@ -18,7 +18,7 @@ public final class ExitNodeSelector {
     private ExitNodeSelector() {}
 
     /**
-     * Uses a node as this host's default route. The setting persists across restarts.
+     * Selects an exit node as this host's default route. The setting persists across restarts.
      *
      * @throws IOException if the node is not an exit node or this node cannot use it
      */
@@ -33,7 +33,9 @@ public final class ExitNodeSelector {
                 .filter(member -> member.id().text().equals(nameOrId)
                         || member.name().toString().equals(nameOrId))
                 .findFirst()
-                .orElseThrow(() -> new IOException("no node with that name or ID was found in the netmap"));
+                .orElseThrow(
+                        () -> new IOException("cannot select the exit node: this node knows no peer with that name or "
+                                + "ID; see 'fabric node list'"));
         requireUsable(netmap, identity.node(), exit);
         store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(exit.id()));
         apply(store, identity);
@@ -51,8 +53,8 @@ public final class ExitNodeSelector {
         }
         boolean hub = netmap.member(self).map(Member::isHub).orElse(false);
         if (netmap.isHubAndSpoke() && !hub && !exit.isHub()) {
-            throw new IOException("node " + exit.name()
-                    + " is reachable only through a hub, but an exit node needs a direct path; choose a hub");
+            throw new IOException("node " + exit.name() + " is reachable only through a hub, but an exit node needs a"
+                    + " direct path; choose a hub as the exit node");
         }
     }
 

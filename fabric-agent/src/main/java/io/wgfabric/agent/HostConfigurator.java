@@ -2,7 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.dns.DnsConfigurator;
-import io.wgfabric.agent.firewall.FirewallExceptions;
+import io.wgfabric.agent.firewall.FirewallAllowRules;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
@@ -37,15 +37,15 @@ final class HostConfigurator implements ReconcileLoop.Host {
     private final PacketFilter filter;
     private final DnsConfigurator dns;
 
-    /** The exceptions in third-party firewalls for the mesh interfaces. A gateway also needs its device interface. */
-    private final FirewallExceptions meshExceptions;
+    /** The rules that allow mesh traffic through third-party firewalls. A gateway also needs its device interface. */
+    private final FirewallAllowRules meshExceptions;
 
-    private final FirewallExceptions gatewayExceptions;
+    private final FirewallAllowRules gatewayExceptions;
 
-    /** The last forwarding configuration from the managers that this host did not apply in full. */
+    /** The last forwarding configuration that this host partly refused. It is kept to avoid repeated warnings. */
     private ForwardingConfigurator.@Nullable Config lastRestricted;
 
-    /** The netmap from which the cached packet filter configuration and access rules were derived. */
+    /** The netmap used to compute the cached packet filter settings. The cached access rules also come from it. */
     private @Nullable Netmap filterNetmap;
 
     private PacketFilter.@Nullable Config filterScope;
@@ -61,9 +61,9 @@ final class HostConfigurator implements ReconcileLoop.Host {
         forwarding = new ForwardingConfigurator(interfaces, settings.forwarding(), firewall);
         dns = new DnsConfigurator(interfaceName);
         filter = new PacketFilter(firewall, String.valueOf(interfaceName), interfaces);
-        meshExceptions = new FirewallExceptions(
+        meshExceptions = new FirewallAllowRules(
                 interfaceName == null ? Set.of() : WireGuardBackendFactory.interfaceNames(interfaceName));
-        gatewayExceptions = new FirewallExceptions(interfaces);
+        gatewayExceptions = new FirewallAllowRules(interfaces);
     }
 
     @Override
@@ -87,7 +87,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
         forwarding.set(config);
         dns.reconcile(netmap, self, settings.isDnsEnabled());
         if (hostInterfaces) {
-            FirewallExceptions exceptions = self.isGateway() ? gatewayExceptions : meshExceptions;
+            FirewallAllowRules exceptions = self.isGateway() ? gatewayExceptions : meshExceptions;
             exceptions.checkForChanges(firewall);
             exceptions.apply(netmap.pools(), !config.isEmpty());
         }
@@ -112,7 +112,10 @@ final class HostConfigurator implements ReconcileLoop.Host {
         dns.release();
     }
 
-    /** Returns the traffic that the access policy allows, or null for all traffic. Cached per netmap. */
+    /**
+     * Returns the packet filter configuration that enforces the access policy. Null if all inbound traffic is allowed.
+     * Cached per netmap.
+     */
     @SuppressWarnings("ReferenceEquality")
     private PacketFilter.@Nullable Config filterScope(Netmap netmap, Netmap.Member self) {
         if (filterNetmap != netmap) {
@@ -127,7 +130,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
         return filterScope;
     }
 
-    /** Restricts forwarding to locally advertised routes, so that a compromised manager cannot widen it. */
+    /** Restricts forwarding to the routes that this node advertises. A compromised manager thus cannot add others. */
     private ForwardingConfigurator.Config restrictToAdvertised(ForwardingConfigurator.Config requested)
             throws IOException {
         List<Prefix> advertised = new ArrayList<>(settings.advertisedRoutes());
@@ -140,10 +143,10 @@ final class HostConfigurator implements ReconcileLoop.Host {
             String target = relayingDenied ? "between other nodes" : "to " + requested.localSubnets();
             LOGGER.log(
                     Level.WARNING,
-                    "Managers requested forwarding " + target + ", but this host advertises only "
+                    "Not forwarding all the traffic that the managers requested " + target
+                            + ": this host forwards only for its advertised routes "
                             + settings.advertisedRoutes()
-                            + " and forwards nothing else. To allow the request, use 'fabric"
-                            + " peer advertise-routes' to advertise more routes");
+                            + "; add routes with 'fabric peer advertise-routes'");
         }
         lastRestricted = allowed.equals(requested) ? null : requested;
         return allowed;

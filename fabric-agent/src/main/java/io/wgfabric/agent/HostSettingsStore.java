@@ -3,7 +3,7 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.storage.NodeDirectory;
+import io.wgfabric.core.storage.NodeDataDirectory;
 import io.wgfabric.core.storage.NodeFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,15 +15,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Persists host-specific state in the data directory: the local administrator's settings and the changes that the agent
- * made to the host. A netmap cannot override them. Each file is updated atomically; there is no other synchronization.
+ * Stores host-specific state in the data directory. This covers the local administrator's settings and the changes that
+ * the agent made to the host. A netmap cannot override them. Each file is updated atomically; there is no other
+ * synchronization.
  */
 public final class HostSettingsStore {
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
-    private final NodeDirectory directory;
+    private final NodeDataDirectory directory;
 
-    HostSettingsStore(NodeDirectory directory) {
+    HostSettingsStore(NodeDataDirectory directory) {
         this.directory = directory;
     }
 
@@ -35,7 +36,10 @@ public final class HostSettingsStore {
 
     private record DnsSetting(boolean on) {}
 
-    /** The address families for which the agent has enabled IP forwarding during the boot with the given ID. */
+    /**
+     * The address families for which the agent has enabled IP forwarding. Valid only for the system boot whose ID is
+     * {@code boot}.
+     */
     private record ForwardingState(String boot, Set<String> families) {}
 
     Optional<ExitNodeSetting> exitNode() throws IOException {
@@ -50,7 +54,7 @@ public final class HostSettingsStore {
         directory.write(NodeFile.EXIT_NODE, exit);
     }
 
-    /** Returns the only subnets to which the agent may forward, regardless of the netmap. */
+    /** Returns the subnets that this node advertises. The agent forwards to no others, regardless of the netmap. */
     List<Prefix> advertisedRoutes() throws IOException {
         return directory
                 .readIfExists(NodeFile.ADVERTISED_ROUTES, AdvertisedRoutes.class)

@@ -18,13 +18,13 @@ final class IdleHeartbeatSuppressor {
 
     private int skipped;
 
-    /** The status sent in the last heartbeat, or null if the manager did not allow skipping heartbeats. */
+    /** The status sent in the last heartbeat. Null if the manager did not allow skipping heartbeats. */
     private @Nullable Heartbeat lastStatus;
 
     private long stream;
 
     /**
-     * Skips the heartbeat that is due if it is redundant, and returns whether it was skipped.
+     * Skips the next heartbeat if it is redundant. Returns whether it was skipped.
      *
      * @param openStream the number of the open watch stream, or 0 if there is none
      * @param status supplies the heartbeat fields whose changes must be reported immediately
@@ -41,24 +41,29 @@ final class IdleHeartbeatSuppressor {
         return true;
     }
 
-    /** Returns whether a task that runs on the first of every {@code period} heartbeats is due or was skipped. */
+    /**
+     * Returns whether a periodic task is due or overdue. The task runs on the first heartbeat and then every {@code
+     * period} heartbeats.
+     */
     boolean isPeriodStart(int period) {
         return count % period <= skipped;
     }
 
-    /** Returns whether a task that runs on the last of every {@code period} heartbeats is due or was skipped. */
+    /**
+     * Returns whether a periodic task is due. {@code period} is its interval in heartbeats. Skipped heartbeats count.
+     */
     boolean isPeriodEnd(int period) {
         return (count + 1) % period <= skipped;
     }
 
-    /** Records that a heartbeat is being sent, which ends idle mode. */
+    /** Records that a heartbeat is being sent. This ends the idle mode, in which heartbeats are skipped. */
     void recordSent() {
         count++;
         skipped = 0;
         lastStatus = null;
     }
 
-    /** Starts skipping heartbeats for as long as the given netmap stream stays open and the status is unchanged. */
+    /** Starts skipping heartbeats. This lasts until the netmap stream closes or this node's status changes. */
     void enterIdle(long openStream, Heartbeat status) {
         stream = openStream;
         lastStatus = openStream == 0 ? null : status;

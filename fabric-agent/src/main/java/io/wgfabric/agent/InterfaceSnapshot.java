@@ -17,10 +17,10 @@ import java.util.stream.Stream;
 
 /** A snapshot of the node's WireGuard interfaces, together with the netmap in use at the time. */
 record InterfaceSnapshot(Netmap netmap, ObservedWireGuardState actual, Instant takenAt) {
-    /** How long an observed peer endpoint is trusted before the interface is read again. */
+    /** How long a peer's endpoint may be cached. After that, the WireGuard interface is read again. */
     private static final Duration MAX_AGE = Duration.ofSeconds(2);
 
-    /** Returns a peer's endpoint on the main interface, if it has a live session. */
+    /** Returns a peer's endpoint on the main WireGuard interface. Empty if the peer has no live session. */
     Optional<Endpoint> endpointOf(NodeId node, Instant now) {
         return netmap.member(node)
                 .map(member -> actual.main().peers().get(member.keys().main()))
@@ -28,7 +28,7 @@ record InterfaceSnapshot(Netmap netmap, ObservedWireGuardState actual, Instant t
                 .map(ObservedPeer::endpoint);
     }
 
-    /** Returns whether a peer's endpoint may have changed since the snapshot was taken. */
+    /** Returns whether this snapshot may hold an outdated endpoint for a peer. */
     boolean isStaleFor(NodeId node, Instant now) {
         boolean roams = netmap.member(node)
                 .map(member -> member.endpoints().reflexive() != null)
@@ -37,7 +37,7 @@ record InterfaceSnapshot(Netmap netmap, ObservedWireGuardState actual, Instant t
                 && takenAt.plus(MAX_AGE).isBefore(now);
     }
 
-    /** Returns the underlay address from which WireGuard receives each manager's packets. */
+    /** Returns each manager's underlay IP address, as seen by WireGuard. */
     Map<NodeId, Address> managerAddresses() {
         Map<NodeId, Address> addresses = new TreeMap<>();
         for (Netmap.Member member : netmap.members()) {

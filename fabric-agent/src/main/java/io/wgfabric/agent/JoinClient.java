@@ -6,8 +6,8 @@ import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.system.LogBackoff;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.UdpPortAvailabilityChecker;
-import io.wgfabric.agent.underlay.HostNetworks;
-import io.wgfabric.agent.underlay.UnderlayAddresses;
+import io.wgfabric.agent.underlay.AttachedSubnets;
+import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
@@ -69,7 +69,7 @@ public final class JoinClient {
             @Nullable String advertise,
             @Nullable ManagerEndpoints services,
             List<String> managers) {
-        /** Creates options that use only the managers listed in the token. */
+        /** Creates join options without extra manager addresses. Only the managers listed in the token are used. */
         public JoinOptions(
                 String token,
                 Role role,
@@ -98,7 +98,7 @@ public final class JoinClient {
      * @throws NetworkConfigException if WireGuard is unavailable on this host
      */
     public static JoinResponse join(NodeStore store, JoinOptions options) throws IOException {
-        return join(store, options, HostNetworks.attached(), null);
+        return join(store, options, AttachedSubnets.attached(), null);
     }
 
     /**
@@ -107,13 +107,13 @@ public final class JoinClient {
      * @param onWait periodically receives a message that lists the managers being tried
      */
     public static JoinResponse join(NodeStore store, JoinOptions options, Consumer<String> onWait) throws IOException {
-        return join(store, options, HostNetworks.attached(), onWait);
+        return join(store, options, AttachedSubnets.attached(), onWait);
     }
 
     public static JoinResponse join(
             NodeStore store,
             JoinOptions options,
-            List<HostNetworks.AttachedAddress> attached,
+            List<AttachedSubnets.AttachedAddress> attached,
             @Nullable Consumer<String> onWait)
             throws IOException {
         if (store.hasJoined()) {
@@ -165,8 +165,9 @@ public final class JoinClient {
 
     /** Fails if an overlay address pool in the join token overlaps a subnet attached to this host. */
     private static void requireNoOverlap(
-            JoinToken token, List<HostNetworks.AttachedAddress> attached, Set<String> overlayInterfaces) {
-        List<HostNetworks.PoolOverlap> overlaps = HostNetworks.overlaps(token.pools(), attached, overlayInterfaces);
+            JoinToken token, List<AttachedSubnets.AttachedAddress> attached, Set<String> overlayInterfaces) {
+        List<AttachedSubnets.PoolOverlap> overlaps =
+                AttachedSubnets.overlaps(token.pools(), attached, overlayInterfaces);
         if (!overlaps.isEmpty()) {
             String advice = "; remove that subnet from this host, or choose another"
                     + " --pool for the cluster (the token was not used)";
@@ -182,8 +183,8 @@ public final class JoinClient {
             throw new ControlPlaneException(400, Reason.TOKEN_MALFORMED.slug(), String.valueOf(e.getMessage()), e);
         }
         if (token.managers().isEmpty()) {
-            String message =
-                    "token contains no manager address; it can be used only by the application that created it";
+            String message = "cannot join: the token contains no manager address;"
+                    + " create a new one with 'fabric token create'";
             throw new ControlPlaneException(400, Reason.TOKEN_MALFORMED.slug(), message);
         }
         if (token.role() != options.role()) {
@@ -204,7 +205,7 @@ public final class JoinClient {
                 .toList();
         ControlPlaneClient client = new ControlPlaneClient(TlsContexts.context(trust), managers, null);
         KeyPair tls = store.pendingTlsKeys();
-        List<Address> addresses = UnderlayAddresses.discover(options.advertise(), managers);
+        List<Address> addresses = UnderlayAddressFinder.discover(options.advertise(), managers);
         var endpoints = new NodeEndpoints(addresses, options.mainPort(), options.sparePort());
         var join = new JoinRequest(
                 request,
@@ -231,7 +232,7 @@ public final class JoinClient {
         return response;
     }
 
-    /** Sends the join request, and retries with the same request ID if the caller wants to wait for a manager. */
+    /** Sends the join request. If {@code onWait} is set, retries transient failures with the same request ID. */
     private static JoinResponse sendWithRetry(
             ControlPlaneClient client, JoinRequest request, @Nullable Consumer<String> onWait) {
         LogBackoff backoff = null;
@@ -253,7 +254,7 @@ public final class JoinClient {
         }
     }
 
-    /** Verifies the join response against the CA that the token pins, and returns the CAs to trust from now on. */
+    /** Verifies the join response against the CA pinned in the join token. Returns the CAs to trust from now on. */
     private static TrustBundle verifyResponse(
             NodeStore store, JoinToken token, PinnedTrustManager trust, JoinResponse response, InstantSource clock) {
         X509Certificate pinned = trust.pinnedCa();
@@ -273,8 +274,8 @@ public final class JoinClient {
                 VerifiedNetmap verified =
                         new NetmapVerifier(token.cluster(), () -> trustBundle, clock).verify(netmap, 1);
                 if (!verified.netmap().isFor(response.node().id())) {
-                    throw new CryptoException("join response contains the netmap of another node, so this"
-                            + " node cannot use it as its network configuration");
+                    throw new CryptoException(
+                            "invalid join response: its network configuration (netmap) is for another node");
                 }
                 store.netmapFile().cacheVerified(netmap, verified);
             }
@@ -284,7 +285,7 @@ public final class JoinClient {
         }
     }
 
-    /** Hashes a join token, so that a retry can be recognized without storing the token itself. */
+    /** Hashes a join token. The hash identifies a retry without storing the token itself. */
     private static String sha256(String text) {
         return Bytes.sha256(text.getBytes(StandardCharsets.UTF_8)).hex();
     }

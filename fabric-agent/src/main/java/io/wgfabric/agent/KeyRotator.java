@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs this node's part of a WireGuard key rotation: it generates, persists and publishes the new keys. The
+ * Performs this node's part of a WireGuard key rotation. It generates, persists and publishes the new keys. The
  * reconcile thread advances the rotation, and all requests run on the reporter thread.
  */
 final class KeyRotator {
@@ -86,12 +86,16 @@ final class KeyRotator {
         }
     }
 
-    /** Requests a key rotation if the netmap lists keys that this node does not have, as after a restore. */
+    /**
+     * Requests a key rotation if this node has lost a private key. The netmap then lists a public key that the node
+     * cannot use, for example after a restore.
+     */
     void rotateIfKeysMissing(@Nullable Member self) {
         if (self != null && DesiredStateFactory.isMissingKeys(self, keys)) {
             LOGGER.log(
                     Level.WARNING,
-                    "Netmap lists WireGuard keys that this node does not have; requesting a key rotation");
+                    "This node lacks the private key for a WireGuard public key that the managers list for it;"
+                            + " requesting a key rotation");
             client.call("POST", "/v1/nodes/" + self.id() + "/rotate", null, Void.class);
         }
     }

@@ -1,10 +1,10 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
-import io.wgfabric.agent.firewall.FirewallConflicts;
+import io.wgfabric.agent.firewall.FirewallConflictDetector;
 import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.system.NetworkConfigException;
-import io.wgfabric.agent.underlay.HostNetworks;
+import io.wgfabric.agent.underlay.AttachedSubnets;
 import io.wgfabric.agent.wireguard.ObservedInterface;
 import io.wgfabric.agent.wireguard.ObservedPeer;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
@@ -63,7 +63,7 @@ public record LocalNodeStatus(
     private static final int PING_CONCURRENCY = 32;
     private static final double NANOS_PER_MILLI = 1_000_000.0;
 
-    /** The overall timeout for all pings, however many nodes fail to reply. */
+    /** The total time limit for pinging all nodes. */
     private static final Duration TOTAL_PING_TIMEOUT = Duration.ofSeconds(5);
 
     /**
@@ -112,7 +112,7 @@ public record LocalNodeStatus(
         IdentityStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName == null) {
-            throw new IOException("this node is not part of the mesh");
+            throw new IOException("cannot read the tunnel status: this node was set up without a WireGuard interface");
         }
         Netmap netmap = netmap(store, identity);
         WireGuardBackend tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
@@ -137,11 +137,11 @@ public record LocalNodeStatus(
 
     private static List<String> collectWarnings(
             NodeStore store, Netmap netmap, IdentityStore.Identity identity, String interfaceName) throws IOException {
-        List<String> messages = new ArrayList<>(warnings(netmap, interfaceName, HostNetworks.attached()));
+        List<String> messages = new ArrayList<>(warnings(netmap, interfaceName, AttachedSubnets.attached()));
         store.hostSettings().quarantineReason().ifPresent(reason -> messages.add("tunnels are down: " + reason));
         findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
         firewallConflicts(netmap, identity).stream()
-                .filter(conflict -> conflict.hook() == FirewallConflicts.Hook.FORWARD)
+                .filter(conflict -> conflict.hook() == FirewallConflictDetector.Hook.FORWARD)
                 .forEach(conflict -> messages.add(conflict.text()));
         return List.copyOf(messages);
     }
@@ -162,11 +162,12 @@ public record LocalNodeStatus(
 
     /** Returns a one-line warning if packets to other nodes bypass the overlay. */
     public static Optional<String> findRouteLeak(Netmap netmap, NodeId self) {
-        return HostNetworks.findRouteLeak(netmap, self);
+        return AttachedSubnets.findRouteLeak(netmap, self);
     }
 
-    /** Finds the firewall rules on this host that drop overlay traffic that the node receives or forwards. */
-    public static List<FirewallConflicts.Conflict> firewallConflicts(Netmap netmap, IdentityStore.Identity identity) {
+    /** Finds the host firewall rules that block overlay traffic. Both incoming and forwarded traffic count. */
+    public static List<FirewallConflictDetector.Conflict> firewallConflicts(
+            Netmap netmap, IdentityStore.Identity identity) {
         String name = identity.interfaceName();
         if (name == null) {
             return List.of();
@@ -177,16 +178,16 @@ public record LocalNodeStatus(
         Set<String> interfaces = self != null && self.isGateway()
                 ? WireGuardBackendFactory.allInterfaces(name)
                 : WireGuardBackendFactory.interfaceNames(name);
-        return FirewallConflicts.find(interfaces).stream()
-                .filter(conflict -> forwards || conflict.hook() == FirewallConflicts.Hook.INPUT)
+        return FirewallConflictDetector.find(interfaces).stream()
+                .filter(conflict -> forwards || conflict.hook() == FirewallConflictDetector.Hook.INPUT)
                 .toList();
     }
 
     public static List<String> warnings(
-            Netmap netmap, String interfaceName, List<HostNetworks.AttachedAddress> addresses) {
-        return HostNetworks.overlaps(netmap.pools(), addresses, WireGuardBackendFactory.allInterfaces(interfaceName))
+            Netmap netmap, String interfaceName, List<AttachedSubnets.AttachedAddress> addresses) {
+        return AttachedSubnets.overlaps(netmap.pools(), addresses, WireGuardBackendFactory.allInterfaces(interfaceName))
                 .stream()
-                .map(HostNetworks.PoolOverlap::text)
+                .map(AttachedSubnets.PoolOverlap::text)
                 .toList();
     }
 
@@ -194,8 +195,8 @@ public record LocalNodeStatus(
     public static Netmap netmap(NodeStore store, IdentityStore.Identity identity) throws IOException {
         SignedNetmap stored = store.netmapFile()
                 .read()
-                .orElseThrow(() -> new IOException("this node has no netmap yet; approve it with 'fabric"
-                        + " node approve', or start it with 'fabric peer run'"));
+                .orElseThrow(() -> new IOException("this node has not received its network configuration yet;"
+                        + " approve the node with 'fabric node approve', or start it with 'fabric peer run'"));
         try {
             return verify(store, identity, stored);
         } catch (CryptoException e) {
@@ -251,7 +252,7 @@ public record LocalNodeStatus(
         }
     }
 
-    /** Measures the round-trip time to a peer, unless it has no session and a ping would trigger a handshake. */
+    /** Measures the round-trip time to a peer. Skips a peer without a session if the ping would trigger a handshake. */
     private static PeerStatus ping(PeerStatus peer, Instant now) {
         Instant handshake = peer.lastHandshake();
         boolean live = handshake != null
@@ -289,7 +290,9 @@ public record LocalNodeStatus(
                 null);
     }
 
-    /** Returns the relay through which WireGuard's allowed IPs route a node, or null if the path is direct. */
+    /**
+     * Returns the relay that carries traffic to a node. Derived from WireGuard's allowed IPs; null if there is none.
+     */
     private static @Nullable NodeName via(Member member, Netmap netmap, ObservedInterface state, InterfaceSlot slot) {
         if (member.addresses().isEmpty()) {
             return null;

@@ -3,7 +3,7 @@ package io.wgfabric.agent;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.storage.NodeDirectory;
+import io.wgfabric.core.storage.NodeDataDirectory;
 import io.wgfabric.core.storage.NodeFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,10 +21,10 @@ import java.util.Optional;
  * unterminated last line is the result of a crash and is ignored. Thread-safe.
  */
 public final class NetmapFile {
-    /** The minimum size assumed for the full netmap, so that a few deltas do not force a small file's rewrite. */
+    /** The minimum denominator in {@link #deltaRatio}, in bytes. It keeps a small file from being rewritten often. */
     private static final long MIN_BASE_BYTES = 16 << 10;
 
-    private final NodeDirectory directory;
+    private final NodeDataDirectory directory;
     private Map<SignedNetmap, VerifiedNetmap> verifiedAtJoin = Map.of();
 
     // The lengths in bytes of the file's first line and of its verified part, or 0 if unknown.
@@ -32,7 +32,7 @@ public final class NetmapFile {
 
     private long validLength;
 
-    NetmapFile(NodeDirectory directory) {
+    NetmapFile(NodeDataDirectory directory) {
         this.directory = directory;
     }
 
@@ -62,19 +62,24 @@ public final class NetmapFile {
         }
     }
 
-    /** Stores a netmap, and separately its version, which prevents a rollback even if the netmap becomes invalid. */
+    /**
+     * Stores a netmap and its version. The version has its own file, so that a corrupt netmap cannot enable a rollback.
+     */
     synchronized void save(SignedNetmap netmap, StateVersion version) throws IOException {
         write(netmap);
         directory.write(NodeFile.LATEST_VERSION, version);
     }
 
-    /** Stores a netmap without recording its version. */
+    /** Writes a netmap to disk. Unlike {@link #save}, it does not update the version file that prevents rollbacks. */
     synchronized void write(SignedNetmap netmap) throws IOException {
         directory.writeBytes(NodeFile.NETMAP, serialize(netmap));
         markValidPrefix(netmap);
     }
 
-    /** Records that the file starts with the given netmap. The next delta overwrites anything after it. */
+    /**
+     * Records the length of the valid data in the netmap file. That is the serialized size of the given netmap. The
+     * next delta overwrites anything after it.
+     */
     synchronized void markValidPrefix(SignedNetmap netmap) {
         baseLength = netmap.base().length() + 1L;
         validLength = serialize(netmap).length;
@@ -107,12 +112,15 @@ public final class NetmapFile {
         validLength = position + bytes.limit();
     }
 
-    /** Caches the netmap verified during the join for the agent that starts next in this process. */
+    /** Caches the netmap that was verified during the join. An agent in this process then need not verify it again. */
     synchronized void cacheVerified(SignedNetmap signed, VerifiedNetmap verified) {
         verifiedAtJoin = Map.of(signed, verified);
     }
 
-    /** Clears the cached netmap and returns it if it matches the stored one. */
+    /**
+     * Returns the cached result of verifying a netmap during the join. Empty if that netmap differs from {@code
+     * stored}. Always clears the cache.
+     */
     synchronized Optional<VerifiedNetmap> pollVerified(SignedNetmap stored) {
         Optional<VerifiedNetmap> verified = Optional.ofNullable(verifiedAtJoin.get(stored));
         verifiedAtJoin = Map.of();

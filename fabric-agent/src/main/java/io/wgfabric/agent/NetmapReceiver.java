@@ -74,7 +74,9 @@ final class NetmapReceiver implements AutoCloseable {
         watch.start();
     }
 
-    /** Reopens the netmap stream on a new connection after the client certificate or an address has changed. */
+    /**
+     * Reopens the netmap stream on a new connection. Call this after the client certificate or an address has changed.
+     */
     void reopen() {
         watch.reopen();
     }
@@ -105,7 +107,7 @@ final class NetmapReceiver implements AutoCloseable {
         return watch.streamCount();
     }
 
-    /** Returns the sequence number of the open netmap stream, starting at 1, or 0 if none is open. */
+    /** Returns the sequence number of the open netmap stream. The first is 1; 0 means that none is open. */
     long currentStream() {
         return watch.currentStream();
     }
@@ -167,7 +169,7 @@ final class NetmapReceiver implements AutoCloseable {
             return tryApply(() -> netmapStore.acceptDelta(line)) && !netmapStore.needsFull();
         }
 
-        /** Applies a netmap update and returns whether the stream that delivered it is still usable. */
+        /** Applies a netmap update. Returns whether the netmap stream is still usable. */
         private boolean tryApply(NetmapUpdate update) {
             try {
                 accept(update.apply());
@@ -194,8 +196,8 @@ final class NetmapReceiver implements AutoCloseable {
         @Override
         public boolean onRejected(String slug, String message, StateVersion asOf) {
             if (asOf.isBefore(netmapStore.latestVersion())) {
-                String format = "Ignoring a rejection from a stale manager: its cluster state is at"
-                        + " {0}, but this node has already seen {1}. The rejection was: {2}";
+                String format = "Ignoring a manager''s rejection of this node because that manager is out of date"
+                        + " (it has state version {0}; this node has seen {1}): {2}";
                 LOGGER.log(Level.INFO, format, asOf, netmapStore.latestVersion(), message);
                 return false;
             }

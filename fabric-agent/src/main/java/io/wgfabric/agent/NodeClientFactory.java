@@ -19,7 +19,10 @@ import javax.net.ssl.SSLContext;
 public final class NodeClientFactory {
     private NodeClientFactory() {}
 
-    /** Returns a client for the managers in the stored netmap, falling back to those recorded when the node joined. */
+    /**
+     * Creates an API client for the cluster's managers. Their addresses come from the stored netmap, or else from the
+     * list recorded when the node joined.
+     */
     public static ControlPlaneClient of(NodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
         ControlPlaneClient client = of(store, identity.managers());

@@ -3,12 +3,12 @@ package io.wgfabric.agent;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.core.storage.NodeDirectory;
+import io.wgfabric.core.storage.NodeDataDirectory;
 import io.wgfabric.core.storage.NodeFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,14 +19,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the agent access to the stores in a node's directory, and writes them in a crash-safe order during a join.
- * {@code node.json} is written last, so its presence marks the node as joined. The join methods are not thread-safe.
+ * A node's files on disk: its identity, WireGuard keys and netmap. A join writes them in a crash-safe order. {@code
+ * node.json} is written last, so its presence marks the node as joined. The join methods are not thread-safe.
  */
 public final class NodeStore {
     /** @param token the SHA-256 hash of the token used for the attempt */
     private record PendingJoin(RequestId request, String token) {}
 
-    private final NodeDirectory directory;
+    private final NodeDataDirectory directory;
     private final IdentityStore identityStore;
     private final WireGuardKeyStore keyStore;
     private final NetmapFile netmapFile;
@@ -46,7 +46,7 @@ public final class NodeStore {
         return directory.path();
     }
 
-    NodeDirectory files() {
+    NodeDataDirectory files() {
         return directory;
     }
 
@@ -74,7 +74,7 @@ public final class NodeStore {
         return identityStore.identity();
     }
 
-    public NodeKeys publicKeys() throws IOException {
+    public NodePublicKeys publicKeys() throws IOException {
         return keyStore.keys().publicKeys();
     }
 
@@ -113,7 +113,7 @@ public final class NodeStore {
     }
 
     /** Generates and stores the node's WireGuard keys. */
-    public NodeKeys createKeys() throws IOException {
+    public NodePublicKeys createKeys() throws IOException {
         directory.create();
         WireGuardKeys keys = WireGuardKeys.generate();
         keyStore.saveKeys(keys);

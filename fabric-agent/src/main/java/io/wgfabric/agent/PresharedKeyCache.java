@@ -76,7 +76,7 @@ final class PresharedKeyCache {
         }
     }
 
-    /** Identifies the PSK that two nodes share on their main or spare interfaces. Generation 0 means no PSK. */
+    /** Returns the cache key for the PSK of two nodes. Its generation is 0 if they use no PSK. */
     static PeerPair pair(Member self, Member other, InterfaceSlot slot) {
         return new PeerPair(
                 Math.min(self.keys().generation(slot), other.keys().generation(slot)),
@@ -89,7 +89,9 @@ final class PresharedKeyCache {
         return cached.get(pair);
     }
 
-    /** Fetches any missing keys that the netmap requires. Does nothing if the netmap version is unchanged. */
+    /**
+     * Fetches any missing pre-shared keys that the netmap requires. Does nothing if the netmap version is unchanged.
+     */
     void sync(Netmap netmap, Member member) throws IOException {
         if (netmap.stateVersion().equals(syncedVersion)) {
             return;
@@ -104,7 +106,10 @@ final class PresharedKeyCache {
         }
     }
 
-    /** Lists the PSKs that this node may need while no manager is reachable, even for peers without a tunnel. */
+    /**
+     * Lists the PSKs that this node should cache. The cache bridges manager outages, so it includes peers that have no
+     * tunnel yet.
+     */
     static Set<PeerPair> needed(Netmap netmap, Member self) {
         Set<PeerPair> pairs = new LinkedHashSet<>();
         for (Member other : netmap.agents()) {
@@ -179,7 +184,10 @@ final class PresharedKeyCache {
         }
     }
 
-    /** Adds the fetched keys and evicts unneeded ones. The keys are persisted before use. */
+    /**
+     * Adds newly fetched PSKs to the cache and evicts those that are no longer needed. The keys are persisted before
+     * use.
+     */
     private synchronized void update(Map<PeerPair, PresharedKey> fetched) throws IOException {
         Map<PeerPair, PresharedKey> next = new HashMap<>(cached);
         next.putAll(fetched);

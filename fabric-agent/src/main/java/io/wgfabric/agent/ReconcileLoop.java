@@ -55,19 +55,19 @@ final class ReconcileLoop {
         /** Enforces the access policy in the packet filter. Returns why it could not, or an empty string. */
         String applyPacketFilter(Netmap netmap, Member self);
 
-        /** Prevents overlay traffic from leaving through any other interface. */
+        /** Prevents overlay traffic from leaving through non-WireGuard interfaces. */
         void applyLeakGuard(RouteConfig routeConfig);
 
         /** @param hostInterfaces whether the interfaces exist on this host, as opposed to inside the application */
         void reconcile(Netmap netmap, Member self, boolean hostInterfaces) throws IOException;
 
-        /** Updates the node names in DNS, when nothing else on the host needs to change. */
+        /** Updates only the node names in DNS. Used when nothing else on the host needs to change. */
         void updateNames(Netmap netmap);
 
         /** Removes all host configuration after the node has been removed from the cluster. */
         void clear();
 
-        /** Stops monitoring the firewall and serving DNS, and leaves the rules in place. */
+        /** Stops the firewall monitor and the DNS server. The firewall rules stay in place. */
         void release();
     }
 
@@ -103,7 +103,7 @@ final class ReconcileLoop {
 
     private String lastRoutingError = "";
 
-    /** The last observed interfaces without their peers, or null if they have been changed since. */
+    /** The cached state of the WireGuard interfaces, excluding peers; null if it must be read again. */
     private @Nullable ObservedWireGuardState cachedLinks;
 
     private volatile @Nullable InterfaceSnapshot snapshot;
@@ -143,7 +143,9 @@ final class ReconcileLoop {
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
     }
 
-    /** Makes changes to the host's links, firewall or gateway keys trigger a reconcile of all peers. */
+    /**
+     * Subscribes to changes in the host's links, firewall and gateway keys. A change triggers a reconcile of all peers.
+     */
     void watchForChanges() {
         tunnel.onChange(this::onLinkChange);
         host.onChange(this::onLinkChange);
@@ -213,7 +215,10 @@ final class ReconcileLoop {
         }
     }
 
-    /** Reads the interfaces and selects the paths to the given peers, or to all peers if the subset is null. */
+    /**
+     * Reads the current state of the WireGuard interfaces. Also selects the path to each peer in the subset, or to all
+     * peers if the subset is null.
+     */
     private Pass observe(Netmap netmap, Member self, @Nullable PeerSubset subset) throws IOException {
         Pass pass = subset == null ? observeAll(netmap, self) : observeSubset(netmap, self, subset);
         if (pass.isFull()) {
@@ -234,7 +239,7 @@ final class ReconcileLoop {
         return new Pass(netmap, self, null, actual, now);
     }
 
-    /** Observes only the given peers, or all peers if the interfaces have changed or other peers are affected. */
+    /** Reads the WireGuard state of the given peers. Reads all peers if a change also affects others. */
     private Pass observeSubset(Netmap netmap, Member self, PeerSubset subset) throws IOException {
         ObservedWireGuardState cached = cachedLinks;
         List<Member> targets = subset.reconciled().members();
@@ -281,7 +286,7 @@ final class ReconcileLoop {
         }
     }
 
-    /** Pings the monitored peers, and tells peers that this node has stopped using the direct path to them. */
+    /** Pings the monitored peers. Also notifies each peer whose direct path this node has abandoned. */
     private void probeAndSignal(Netmap netmap) {
         prober.probe(netmap, paths.monitored(), paths.suspected());
         signaler.sendLeave(paths.abandoned().stream()
@@ -290,7 +295,7 @@ final class ReconcileLoop {
                 .toList());
     }
 
-    /** Refreshes the existing sessions after the address of this host or of a manager has changed. */
+    /** Handles an IP address change of this host or a manager. Resets WireGuard endpoints and notifies peers. */
     private void handleRoaming(InterfaceSnapshot observed) {
         if (roaming.update(networks.addresses(), observed.managerAddresses(), observed.takenAt())) {
             tunnel.apply(RoamingDetector.resetEndpoints(observed.actual()));
@@ -314,7 +319,10 @@ final class ReconcileLoop {
         return pass.isFull() ? handshakes.pace(desired, pass.actual(), pass.now()) : desired;
     }
 
-    /** Computes the interface changes. An incremental pass changes only peers, because routes depend on all nodes. */
+    /**
+     * Computes the changes to make to the WireGuard interfaces. An incremental pass changes only peers, because routes
+     * depend on all nodes.
+     */
     private static ReconcilePlan plan(Pass pass, DesiredWireGuardState desired) {
         PeerSubset subset = pass.subset();
         if (subset == null) {
@@ -327,8 +335,8 @@ final class ReconcileLoop {
     }
 
     /**
-     * Applies a plan. <strong>Security depends on this order.</strong> An incremental pass runs only steps 2 and 4, and
-     * then updates DNS.
+     * Applies the planned network changes to this host. <strong>Security depends on this order.</strong> An incremental
+     * pass runs only steps 2 and 4, and then updates DNS.
      *
      * <ol>
      *   <li>Remove the devices that are no longer allowed, while the packet filter still has rules for them.
@@ -390,7 +398,7 @@ final class ReconcileLoop {
         }
     }
 
-    /** Hands the result of a reconcile pass to the reporter thread, and returns whether it made progress. */
+    /** Hands the reconciliation result to the {@link StatusReporter}. Returns whether the pass made progress. */
     private boolean report(Pass pass, ReconcilePlan plan) {
         Netmap netmap = pass.netmap();
         boolean full = pass.isFull();
@@ -405,7 +413,7 @@ final class ReconcileLoop {
         return !after.hasSameProgress(before);
     }
 
-    /** Returns the delay before the next reconcile pass, which may be incremental if this one converged. */
+    /** Returns the delay before the next reconcile pass. If this pass converged, the next may be incremental. */
     private Duration scheduleNext(Pass pass, ReconcilePlan plan, boolean progressed) {
         Netmap netmap = pass.netmap();
         if (!pass.isFull()) {
@@ -432,7 +440,10 @@ final class ReconcileLoop {
         return ReconcileScheduler.min(scheduler.nextPollDelay(progressed), paths.nextDelay());
     }
 
-    /** Deletes the interfaces, their firewall and routing rules and, on a peer, the data directory. */
+    /**
+     * Removes this node's network configuration from the host. This covers the interfaces and their firewall and
+     * routing rules. On a peer, the data directory is deleted too.
+     */
     void tearDown() {
         try {
             tunnel.tearDown();
@@ -447,13 +458,13 @@ final class ReconcileLoop {
         }
     }
 
-    /** Stops the pings and ends the wait for the next pass. Thread-safe. */
+    /** Stops pinging peers. Also wakes the reconcile loop if it is waiting. Thread-safe. */
     void stop() {
         prober.close();
         scheduler.wake();
     }
 
-    /** Releases monitors and sockets after the last pass, and leaves the tunnels up. */
+    /** Releases this loop's monitors and sockets at shutdown. The tunnels stay up. */
     void release() {
         tunnel.release();
         gateway.release();

@@ -24,7 +24,7 @@ final class ReconcileScheduler {
     /** The pause after a slow reconcile pass, as a multiple of its duration. Keeps busy agents from hogging the CPU. */
     private static final int THROTTLE_FACTOR = 8;
 
-    /** Replaces {@link #THROTTLE_FACTOR} while other nodes are waiting for this node's changes. */
+    /** The value that replaces {@link #THROTTLE_FACTOR} while other nodes wait for this node's changes. */
     private static final int URGENT_THROTTLE_FACTOR = 2;
 
     private final AgentClock clock;
@@ -54,7 +54,7 @@ final class ReconcileScheduler {
         }
     }
 
-    /** Triggers a reconcile pass within one second, after the host's links, addresses or rules have changed. */
+    /** Schedules a reconcile pass to run within one second. Called when the host's links, addresses or rules change. */
     void onLinkChange() {
         lock.lock();
         try {
@@ -70,7 +70,7 @@ final class ReconcileScheduler {
         urgent = false;
     }
 
-    /** Sleeps during a reconcile pass, excluding the sleep from the pass's measured duration. */
+    /** Sleeps during a reconcile pass. The sleep does not count toward the measured duration of the pass. */
     void sleep(Duration duration) {
         long deadline = clock.nanoTime() + duration.toNanos();
         for (long remaining = duration.toNanos(); remaining > 0; remaining = deadline - clock.nanoTime()) {
@@ -79,7 +79,7 @@ final class ReconcileScheduler {
         passStartNanos += duration.toNanos();
     }
 
-    /** Records that other nodes are waiting for this node's pending changes. */
+    /** Marks this node's pending changes as urgent. Used when other nodes are waiting for them. */
     void markUrgent() {
         urgent = true;
     }
@@ -119,7 +119,10 @@ final class ReconcileScheduler {
         }
     }
 
-    /** Extends the delay if the last two reconcile passes were slow. One slow pass does not indicate overload. */
+    /**
+     * Returns the delay before the next reconcile pass. The delay is extended if the last two passes were slow. One
+     * slow pass does not indicate overload.
+     */
     static Duration throttle(Duration requested, Duration elapsed, Duration previousElapsed, boolean urgent) {
         int factor = urgent ? URGENT_THROTTLE_FACTOR : THROTTLE_FACTOR;
         Duration minDelay = min(min(elapsed, previousElapsed).multipliedBy(factor), RESYNC_INTERVAL);

@@ -30,24 +30,27 @@ import org.jspecify.annotations.Nullable;
 final class ReconcileScope {
     private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofSeconds(30);
 
-    /** The idle traffic per peer, in bytes: one ping and its reply in each direction. */
+    /** The allowance for ping traffic, in bytes per peer. A node within this allowance still counts as idle. */
     static final int PING_BYTES = 200;
 
     private final AtomicBoolean fullPassRequested = new AtomicBoolean();
     private final Supplier<Optional<ActivityCounters>> counterSource;
 
-    /** The netmap that the interfaces fully match, or null while changes are pending. */
+    /** The netmap that is fully applied to the WireGuard interfaces, or null while changes are pending. */
     private @Nullable Netmap converged;
 
-    /** The traffic counters read before all peers were last reconciled, or empty if unknown. */
+    /** The traffic counters at the start of the last full reconciliation. Empty if unknown. */
     private Optional<ActivityCounters> baseline = Optional.empty();
 
     private long lastFullPassNanos;
     private long lastResyncNanos;
 
-    /** The packet counters and host settings version that a node compares over time to detect that it is idle. */
+    /** A sample of the counters that reveal whether this node is idle. They cover packets and host settings changes. */
     record ActivityCounters(InterfaceCounters packets, long settingsVersion) {
-        /** Returns whether the node was idle since the given sample: only ping traffic, and no host setting changed. */
+        /**
+         * Returns whether the node has been idle since the earlier counters were read. Idle means only ping traffic and
+         * no changed host setting.
+         */
         boolean isIdleSince(ActivityCounters before, int nodeCount) {
             InterfaceCounters old = before.packets;
             long bytes = packets.bytes() - old.bytes();
@@ -71,7 +74,7 @@ final class ReconcileScope {
      * @param idle whether the netmap is unchanged and no path needs attention
      */
     record PeerSubset(Netmap evaluated, Netmap reconciled, List<Member> removed, boolean idle) {
-        /** Returns the WireGuard public keys of the given nodes and of the nodes removed from the netmap. */
+        /** Returns the main interface's public key for each node in the netmap. Includes {@link #removed}. */
         Set<PublicKey> keys(Netmap netmap) {
             Set<PublicKey> keys = new HashSet<>();
             netmap.members().forEach(member -> keys.add(member.keys().main()));
@@ -85,8 +88,8 @@ final class ReconcileScope {
     }
 
     /**
-     * Returns the peers to reconcile now, or null for a full pass. The next pass is a full one unless
-     * {@link #markConverged} is called first.
+     * Selects the peers for the next reconcile pass. Null means all peers. The next pass is a full one unless {@link
+     * #markConverged} is called first.
      *
      * @param unstable see {@link PathSelector#unstable}
      * @param unconnected see {@link PathSelector#unconnected}
@@ -131,7 +134,7 @@ final class ReconcileScope {
     }
 
     /**
-     * Returns the peers to reconcile after a netmap or path change, or null if all must be reconciled.
+     * Returns the peers to reconcile after a netmap or path change. Null means all peers.
      *
      * @param selected the nodes whose paths need attention; changed nodes are added to this set
      */

@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * The result of a reconcile pass, held in one value so that readers never mix two passes.
+ * The result of one reconcile pass. It is a single value so that readers never mix two passes.
  *
  * @param applied the version of the last reconciled netmap
  * @param converged the latest netmap version that was fully applied
@@ -21,7 +21,7 @@ record ReconcileStatus(
     static final ReconcileStatus NONE =
             new ReconcileStatus(StateVersion.NONE, StateVersion.NONE, List.of(), PeerStats.NONE, Instant.EPOCH);
 
-    /** Returns the status after the interface changes for the given netmap version have been applied. */
+    /** Returns the new status after a reconcile pass. The pass applied {@code plan} for the given netmap version. */
     ReconcileStatus after(StateVersion version, ReconcilePlan plan, PeerStats newStats, Instant time) {
         boolean reportAwaited = plan.changes().isEmpty() && plan.pendingPeers().size() <= Heartbeat.MAX_AWAITED;
         return new ReconcileStatus(

@@ -93,7 +93,7 @@ final class RouteConfigFactory {
                 self.endpoints().port(InterfaceSlot.MAIN), self.endpoints().port(InterfaceSlot.SPARE));
     }
 
-    /** Returns the managers' API endpoints: the given ones, plus those on the managers' other addresses. */
+    /** Returns the API endpoints of all known managers. They come from the given addresses and from the netmap. */
     private Set<Endpoint> managerEndpoints(Netmap netmap, Member self, Collection<String> managers) {
         Set<Endpoint> endpoints = new TreeSet<>();
         for (String manager : managers) {

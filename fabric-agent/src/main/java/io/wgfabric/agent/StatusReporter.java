@@ -3,7 +3,7 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.metrics.PeerReportSampler;
-import io.wgfabric.agent.routing.SubnetReachability;
+import io.wgfabric.agent.routing.SubnetReachabilityChecker;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
@@ -33,18 +33,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends this node's status to the managers in heartbeats, and runs the periodic work that accompanies them. All
- * requests run on the reporter thread; the methods that the reconcile thread calls never block.
+ * Sends this node's status to the managers in heartbeats. Also runs related periodic work, such as certificate renewal.
+ * All requests run on the reporter thread; the methods that the reconcile thread calls never block.
  */
 final class StatusReporter {
     private static final Logger LOGGER = System.getLogger(StatusReporter.class.getName());
 
     private static final String HEARTBEAT_PATH = "/v1/heartbeat";
 
-    /** Every this many heartbeats, a second manager gets one too, in case the first misreports this node's state. */
+    /**
+     * How often this node also reports to a backup manager, in heartbeats. The first manager might misreport this
+     * node's state.
+     */
     private static final int SECONDARY_PERIOD = 3;
 
-    /** The number of heartbeats (30 minutes) after which a different secondary manager is used. */
+    /** How often this node picks a different backup manager for its status reports, in heartbeats (30 minutes). */
     private static final int SECONDARY_ROTATION_PERIOD = 360;
 
     /** How long to wait for a heartbeat response. Short enough to fail over before the node seems unresponsive. */
@@ -52,10 +55,12 @@ final class StatusReporter {
 
     private static final Duration UNREACHABLE_WARNING_DELAY = Duration.ofSeconds(30);
 
-    /** The interval, in heartbeats, at which the host's subnets are reread even without a change notification. */
+    /**
+     * The number of heartbeats between periodic reads of the host's subnets. These reads need no change notification.
+     */
     private static final int NETWORK_REFRESH_PERIOD = 3;
 
-    /** The interval, in heartbeats, between checks for traffic that bypasses the tunnel, and between STUN queries. */
+    /** The number of heartbeats between diagnostic runs. Each run queries STUN and checks for traffic leaks. */
     private static final int DIAGNOSTICS_PERIOD = 12;
 
     private final NodeId node;
@@ -86,7 +91,10 @@ final class StatusReporter {
     /** Whether heartbeats include per-peer reports. Cleared if an older manager rejects them as invalid. */
     private boolean reportPeers = true;
 
-    /** The subnets and devices that a manager has asked this node to monitor, or null for none. */
+    /**
+     * The monitoring work that a manager has assigned to this node. It lists subnets and agentless clients. Null if
+     * there is none.
+     */
     private HeartbeatResponse.@Nullable MonitoringAssignment duty;
 
     private boolean warnedUnreachable;
@@ -123,7 +131,7 @@ final class StatusReporter {
                 executor.scheduleWithFixedDelay(() -> runHeartbeat(true), 0, period, TimeUnit.MILLISECONDS);
     }
 
-    /** Makes an idle node send a heartbeat, because a new netmap stream may go to a manager that has none. */
+    /** Sends a heartbeat if this node is idle. The newly connected manager may not have received one yet. */
     void onStreamOpened() {
         executor.execute(() -> {
             if (suppressor.isIdle()) {
@@ -136,12 +144,17 @@ final class StatusReporter {
         return status;
     }
 
-    /** Returns when a heartbeat or the netmap stream last reached a manager, or null if neither has. */
+    /**
+     * Returns the time of the last contact with a manager. Heartbeats and the netmap stream both count. Null before the
+     * first contact.
+     */
     @Nullable Instant lastContact() {
         return lastContact;
     }
 
-    /** Sets the status for the next heartbeat, which is sent at once if a key rotation or the gateway awaits it. */
+    /**
+     * Sets the status for the next heartbeat. Sends it at once if a key rotation or a gateway key fetch depends on it.
+     */
     void report(ReconcileStatus current, boolean rotating) {
         boolean newlyConverged = rotating && status.converged().isBefore(current.converged());
         StateVersion previous = status.applied();
@@ -151,7 +164,7 @@ final class StatusReporter {
         }
     }
 
-    /** Reconnects and sends a heartbeat immediately after the address of this host or of a manager has changed. */
+    /** Handles an IP address change of this host or a manager. Reconnects and sends a heartbeat immediately. */
     void onAddressChange() {
         executor.execute(() -> {
             endpoints.invalidateAddresses();
@@ -161,12 +174,12 @@ final class StatusReporter {
         });
     }
 
-    /** Sets why the access policy is not fully enforced, or an empty string if it is. */
+    /** Records why the access policy is not fully enforced. An empty string means that it is fully enforced. */
     void setUnfilteredReason(String reason) {
         unfilteredReason = reason;
     }
 
-    /** Logs once that no manager is reachable, ignoring brief outages such as a failover. */
+    /** Logs a single warning when no manager is reachable. Ignores brief outages, such as a failover. */
     private void warnIfUnreachable(ControlPlaneException failure) {
         Instant last = lastContact == null ? startedAt : lastContact;
         if (!warnedUnreachable
@@ -254,7 +267,7 @@ final class StatusReporter {
         return self != null && self.endpoints().reflexive() == null && duty == null && !gateway.isMissingKeys();
     }
 
-    /** Returns the heartbeat content without its constantly changing counters and ages, for detecting changes. */
+    /** Returns a heartbeat for detecting status changes. It omits the counters and ages, which change constantly. */
     private Heartbeat stableStatus() {
         ReconcileStatus current = status;
         List<TunnelReport> relayed = current.stats().reports().stream()
@@ -294,7 +307,7 @@ final class StatusReporter {
                 duty == null
                         ? null
                         : new Heartbeat.ForwardingReport(
-                                SubnetReachability.unreachable(duty.networks()), gateway.report()));
+                                SubnetReachabilityChecker.unreachable(duty.networks()), gateway.report()));
     }
 
     private void scheduleHeartbeat(Duration delay) {
@@ -314,7 +327,10 @@ final class StatusReporter {
             String body = client.callOnce(manager, "POST", HEARTBEAT_PATH, heartbeat, String.class, RESPONSE_TIMEOUT);
             var unused = handleResponse(manager, body);
         } catch (ControlPlaneException e) {
-            LOGGER.log(Level.DEBUG, "Failed to query a second manager for the public endpoint: {0}", e.getMessage());
+            LOGGER.log(
+                    Level.DEBUG,
+                    "Failed to ask a second manager which public address and port it sees for this node: {0}",
+                    e.getMessage());
         }
     }
 

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * superseded epoch are always rejected. Thread-safe.
  */
 public final class VerifiedNetmapStore {
-    /** A full netmap is requested once the stored deltas are this many times as large as the last one. */
+    /**
+     * The size limit for stored deltas, as a multiple of the full netmap's size. At this limit, the node requests a new
+     * full netmap.
+     */
     private static final int MAX_GROWTH = 2;
 
     private final NetmapFile file;
@@ -30,7 +33,10 @@ public final class VerifiedNetmapStore {
     private final NodeId self;
     private final NetmapVerifier verifier;
 
-    /** {@link #MAX_GROWTH} plus jitter, so that nodes that started together do not request full netmaps together. */
+    /**
+     * The size ratio of stored deltas to the full netmap that triggers a full download. It is {@link #MAX_GROWTH} plus
+     * jitter, so that nodes do not all download at the same time.
+     */
     private final double maxGrowth = MAX_GROWTH + ThreadLocalRandom.current().nextDouble();
 
     private volatile StateVersion latestVersion;
@@ -63,12 +69,15 @@ public final class VerifiedNetmapStore {
         return rejectedCount.get();
     }
 
-    /** Returns whether a full netmap is needed, because a delta was missed or too many have accumulated. */
+    /** Returns whether this node needs a full netmap. True if it missed a delta or has stored too many deltas. */
     boolean needsFull() {
         return needsFull;
     }
 
-    /** Returns the query string for opening a netmap stream, so that the manager sends only missing updates. */
+    /**
+     * Returns the URL query string for opening a netmap stream. It names the stored version, so that the manager sends
+     * only missing updates.
+     */
     String watchQuery(boolean full) {
         VerifiedNetmap base = current;
         StateVersion latest = latestVersion;
@@ -83,7 +92,8 @@ public final class VerifiedNetmapStore {
     }
 
     /**
-     * Loads the verifiable part of the stored netmap at startup, even if a later version has been seen.
+     * Loads the stored netmap at startup. Its deltas are applied up to the first that fails verification. The netmap is
+     * loaded even if this node has seen a later version.
      *
      * @throws CryptoException if no part of it can be verified
      */
@@ -155,13 +165,13 @@ public final class VerifiedNetmapStore {
 
     private void requireNotOlder(StateVersion received) {
         if (received.epoch() < latestVersion.epoch()) {
-            throw new CryptoException("received cluster state at " + received
-                    + " belongs to a superseded epoch: the cluster was recovered as epoch " + latestVersion.epoch()
-                    + "; stop the managers of the old epoch, which predate that recovery");
+            throw new CryptoException(
+                    "received cluster state from before a disaster recovery (" + received + "; the current epoch is "
+                            + latestVersion.epoch() + "); stop the managers that were left out of the recovery");
         }
         if (received.isBefore(latestVersion)) {
-            throw new CryptoException("received cluster state at " + received + " is older than " + latestVersion
-                    + ", which this node has already seen");
+            throw new CryptoException("rejected outdated cluster state: version " + received + " is older than "
+                    + latestVersion + ", which this node has already seen");
         }
     }
 

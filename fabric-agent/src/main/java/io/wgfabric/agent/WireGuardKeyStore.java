@@ -2,7 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
-import io.wgfabric.core.storage.NodeDirectory;
+import io.wgfabric.core.storage.NodeDataDirectory;
 import io.wgfabric.core.storage.NodeFile;
 import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import java.io.IOException;
@@ -31,9 +31,9 @@ final class WireGuardKeyStore {
         }
     }
 
-    private final NodeDirectory directory;
+    private final NodeDataDirectory directory;
 
-    WireGuardKeyStore(NodeDirectory directory) {
+    WireGuardKeyStore(NodeDataDirectory directory) {
         this.directory = directory;
     }
 

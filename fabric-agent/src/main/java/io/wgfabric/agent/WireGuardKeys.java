@@ -4,7 +4,7 @@ import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.netmap.Netmap;
 import java.security.SecureRandom;
 import java.util.Objects;
@@ -16,10 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The private keys of a node's main and spare WireGuard interfaces, plus their next keys during a rotation. They never
- * leave the node. Immutable.
- *
- * @param nextMain generated and persisted before it is published, so that a crash in between loses nothing
+ * A node's WireGuard private keys. {@code main} is for the main interface, and {@code spare} for the interface used in
+ * key rotations. During a rotation, the record also holds their replacements. The keys never leave the node. Immutable.
  */
 record WireGuardKeys(
         PrivateKey main,
@@ -32,8 +30,8 @@ record WireGuardKeys(
         return new WireGuardKeys(PrivateKey.generate(random), PrivateKey.generate(random), null, null);
     }
 
-    NodeKeys publicKeys() {
-        return new NodeKeys(main.publicKey(), spare.publicKey());
+    NodePublicKeys publicKeys() {
+        return new NodePublicKeys(main.publicKey(), spare.publicKey());
     }
 
     Set<PublicKey> allPublic() {
@@ -57,7 +55,7 @@ record WireGuardKeys(
                 : new WireGuardKeys(main, spare, nextMain, key);
     }
 
-    /** Returns a copy in which the next key of the given interface (main or spare) has become its current key. */
+    /** Returns a copy in which one interface has switched to its next WireGuard key. */
     WireGuardKeys promoted(InterfaceSlot slot) {
         PrivateKey key = next(slot);
         if (key == null) {

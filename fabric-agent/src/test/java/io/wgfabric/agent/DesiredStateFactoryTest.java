@@ -30,7 +30,7 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.KeyRotation.Phase;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -51,9 +51,9 @@ class DesiredStateFactoryTest {
     private static final PeerPath.Direct DIRECT = new PeerPath.Direct(null, true, 25);
 
     private final WireGuardKeys ownKeys = WireGuardKeys.generate();
-    private final NodeKeys otherKeys = WireGuardKeys.generate().publicKeys();
+    private final NodePublicKeys otherKeys = WireGuardKeys.generate().publicKeys();
 
-    private static Member member(long id, NodeKeys keys, List<Address> underlay, @Nullable Phase phase) {
+    private static Member member(long id, NodePublicKeys keys, List<Address> underlay, @Nullable Phase phase) {
         KeyRotation rotation = phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1));
         List<Address> overlay = addresses("10.0.0." + id, "fd00::" + id);
         return peerMember(id, keys, overlay, underlay, Instant.EPOCH.plusSeconds(10 - id), rotation);
@@ -75,7 +75,7 @@ class DesiredStateFactoryTest {
         return node(2, "hub", Role.MGMT, otherKeys, null);
     }
 
-    private static Member node(long id, String name, Role role, NodeKeys keys, @Nullable List<Prefix> routes) {
+    private static Member node(long id, String name, Role role, NodePublicKeys keys, @Nullable List<Prefix> routes) {
         List<Address> overlay = addresses("10.0.0." + id);
         NodeEndpoints endpoints = new NodeEndpoints(underlay(id), 51820, 51821);
         return new Member(
@@ -110,7 +110,7 @@ class DesiredStateFactoryTest {
 
     @Test
     void detectsMissingKeysAfterBackupRestore() {
-        NodeKeys older = WireGuardKeys.generate().publicKeys();
+        NodePublicKeys older = WireGuardKeys.generate().publicKeys();
 
         assertTrue(DesiredStateFactory.isMissingKeys(member(1, older, underlay(1), null), ownKeys));
         assertFalse(DesiredStateFactory.isMissingKeys(self(null), ownKeys));
@@ -197,7 +197,8 @@ class DesiredStateFactoryTest {
     void mainInterfaceGetsNextKeyOnlyAfterPublication() {
         WireGuardKeys keys = ownKeys.withNext(InterfaceSlot.MAIN, PrivateKey.generate(new SecureRandom()));
         PrivateKey next = Objects.requireNonNull(keys.next(InterfaceSlot.MAIN));
-        NodeKeys published = new NodeKeys(next.publicKey(), ownKeys.publicKeys().spare());
+        NodePublicKeys published =
+                new NodePublicKeys(next.publicKey(), ownKeys.publicKeys().spare());
         Member other = other(null);
         for (Phase phase : List.of(Phase.MOVE_OUT, Phase.REKEY_MAIN)) {
             Member self = self(phase);
@@ -235,7 +236,7 @@ class DesiredStateFactoryTest {
         assertEquals(1400, network.mtu());
     }
 
-    /** Two nodes derive their PSK from the older of the secret versions that their keys refer to. */
+    /** Tests that two nodes use the older of their two versions of the cluster's PSK secret. */
     @Test
     void usesPskOfLowerGeneration() {
         assertEquals(PresharedKey.NONE, psk(0, 2, true));
@@ -256,7 +257,7 @@ class DesiredStateFactoryTest {
         return network.peers().get(0).mainPsk();
     }
 
-    /** A WireGuard key has no PSK until the node publishes the key, because no handshake uses it before then. */
+    /** An unpublished WireGuard key has no PSK. No handshake uses a key before the node publishes it. */
     @Test
     void unpublishedKeyHasNoPsk() {
         WireGuardKeys keys = ownKeys.withNext(InterfaceSlot.SPARE, PrivateKey.generate(new SecureRandom()));

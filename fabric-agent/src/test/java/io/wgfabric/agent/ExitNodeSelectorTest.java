@@ -14,7 +14,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -33,7 +33,7 @@ class ExitNodeSelectorTest {
     private static Member member(long id, boolean hub, @Nullable List<Prefix> routes) {
         NodeName name = new NodeName("n" + id);
         List<Address> overlay = addresses("10.0.0." + id);
-        NodeKeys keys = WireGuardKeys.generate().publicKeys();
+        NodePublicKeys keys = WireGuardKeys.generate().publicKeys();
         NodeEndpoints endpoints = new NodeEndpoints(addresses("192.0.2." + id), 51820, 51821);
         return new Member(
                 NodeId.of(id), name, Role.PEER, overlay, keys, endpoints, Instant.EPOCH, null, null, hub, routes);

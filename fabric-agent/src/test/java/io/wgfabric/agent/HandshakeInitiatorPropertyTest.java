@@ -13,7 +13,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.KeyRotation.Phase;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.time.Instant;
@@ -46,7 +46,7 @@ class HandshakeInitiatorPropertyTest {
             rotation = new KeyRotation(phase, Instant.EPOCH, new Revision(1));
         }
         Instant joined = Instant.EPOCH.plusSeconds(random.nextInt(3)); // Some nodes share a join time.
-        NodeKeys publicKeys = keys.get(number - 1).publicKeys();
+        NodePublicKeys publicKeys = keys.get(number - 1).publicKeys();
         return peerMember(number, publicKeys, addresses("100.64.0." + number), underlay, joined, rotation);
     }
 

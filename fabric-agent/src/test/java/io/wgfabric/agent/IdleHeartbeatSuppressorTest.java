@@ -17,7 +17,7 @@ class IdleHeartbeatSuppressorTest {
         return new Heartbeat(1, new Revision(revision), new Revision(revision), "0", "kernel", 3);
     }
 
-    /** Returns the sequence numbers of the heartbeats sent, negated for those that also go to a secondary manager. */
+    /** Returns the sequence numbers of the sent heartbeats. A number is negated if a second manager also gets it. */
     private List<Integer> sent(int count, boolean idleAllowed) {
         List<Integer> sent = new ArrayList<>();
         for (int beat = 1; beat <= count; beat++) {

@@ -28,7 +28,7 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.KeyRotation.Phase;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
@@ -78,7 +78,7 @@ class KeyRotationCrashTest {
         assertTrue(rotations > SEEDS, "too few rotations: " + rotations);
     }
 
-    /** The on-disk and kernel state of an agent, which survives a crash. */
+    /** The agent state that survives a crash. It is held on disk and in the kernel. */
     private static final class SimulatedAgent {
         final NodeId id;
         final Address address;
@@ -100,7 +100,7 @@ class KeyRotationCrashTest {
             return netmap.member(id).orElseThrow();
         }
 
-        /** Returns the index of the WireGuard interface (main or spare) that routes packets to the address. */
+        /** Returns the index of the WireGuard interface through which this agent sends packets to the address. */
         int egressSlot(Address target) {
             boolean spare = tunnel.read().spare().routes().containsKey(target.toPrefix());
             return spare ? ObservedWireGuardState.SPARE : ObservedWireGuardState.MAIN;
@@ -141,7 +141,7 @@ class KeyRotationCrashTest {
             return netmapOf(revision, List.of(POOL), members);
         }
 
-        private static Member member(int number, NodeKeys keys, @Nullable KeyRotation rotation) {
+        private static Member member(int number, NodePublicKeys keys, @Nullable KeyRotation rotation) {
             List<Address> overlay = addresses("100.64.0." + number);
             return peerMember(number, keys, overlay, addresses("192.0.2." + number), NOW.plusSeconds(number), rotation);
         }
@@ -163,7 +163,7 @@ class KeyRotationCrashTest {
             }
         }
 
-        /** Runs all pending rotations to completion and checks that no rotation state remains. */
+        /** Completes all pending key rotations. Then checks that no rotation state remains. */
         void drain(String context) {
             for (int round = 0; round < 100 && (isRotating() || !allConverged(netmap.revision())); round++) {
                 nodes.forEach(node -> {
@@ -184,7 +184,7 @@ class KeyRotationCrashTest {
             }
         }
 
-        /** Gives a node up to {@code count} of the PSKs that it needs, and drops the PSKs that it does not need. */
+        /** Delivers up to {@code count} missing PSKs to a node. Also drops the PSKs that the node does not need. */
         private static void deliverPsks(SimulatedAgent node, int count) {
             Set<PeerPair> needed = PresharedKeyCache.needed(node.netmap, node.self());
             node.psks.keySet().retainAll(needed);
@@ -203,7 +203,7 @@ class KeyRotationCrashTest {
                     .toArray());
         }
 
-        /** Runs a reconcile pass that crashes after the given number of changes, counting a key file write as one. */
+        /** Runs a reconcile pass that crashes after the given number of changes. Saving the keys counts as a change. */
         private void reconcile(SimulatedAgent node, int changes, @Nullable String context) {
             int remaining = changes;
             ObservedWireGuardState actual = node.tunnel.read();
@@ -248,7 +248,10 @@ class KeyRotationCrashTest {
             }
         }
 
-        /** Returns whether both nodes have a live session on the WireGuard interface and allow each other's address. */
+        /**
+         * Returns whether two nodes can exchange packets on the given WireGuard interface. Each needs a live session
+         * and must allow the other's address.
+         */
         private static boolean accepts(SimulatedAgent from, SimulatedAgent to, int slot) {
             ObservedPeer sending = entry(from, to, slot);
             ObservedPeer receiving = entry(to, from, slot);
@@ -265,7 +268,10 @@ class KeyRotationCrashTest {
             return key == null ? null : owner.tunnel.read().slot(slot).peers().get(key);
         }
 
-        /** Completes every possible handshake: both ends must have each other's key, and one must be the initiator. */
+        /**
+         * Simulates all WireGuard handshakes that can succeed. Both ends must have each other's key, and one must be
+         * the initiator.
+         */
         private void completeHandshakes() {
             for (SimulatedAgent from : nodes) {
                 for (SimulatedAgent to : nodes) {
@@ -297,7 +303,7 @@ class KeyRotationCrashTest {
             return nodes.stream().allMatch(node -> node.converged != null && node.converged.compareTo(since) >= 0);
         }
 
-        /** Advances or starts a key rotation, as the managers would; see {@link KeyRotation}. */
+        /** Simulates one step of the managers' key rotation controller. Starts or advances a {@link KeyRotation}. */
         private void stepController() {
             if (!isRotating()) {
                 rotations++;
@@ -346,7 +352,7 @@ class KeyRotationCrashTest {
             for (InterfaceSlot slot : InterfaceSlot.values()) {
                 PrivateKey next = node.stored.next(slot);
                 if (next != null && phase == DesiredStateFactory.rekeyPhase(slot)) {
-                    NodeKeys keys = member.keys().withKey(slot, next.publicKey(), generation);
+                    NodePublicKeys keys = member.keys().withKey(slot, next.publicKey(), generation);
                     updateMember(member, slot == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK, keys);
                     advanceReadyNodes();
                 }
@@ -361,7 +367,7 @@ class KeyRotationCrashTest {
             }
         }
 
-        private void updateMember(Member member, @Nullable Phase phase, @Nullable NodeKeys keys) {
+        private void updateMember(Member member, @Nullable Phase phase, @Nullable NodePublicKeys keys) {
             long revision = netmap.revision().number() + 1;
             KeyRotation rotation = phase == null ? null : new KeyRotation(phase, NOW, new Revision(revision));
             int number = nodes.stream().map(node -> node.id).toList().indexOf(member.id()) + 1;

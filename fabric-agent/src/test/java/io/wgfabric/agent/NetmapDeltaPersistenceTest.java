@@ -154,7 +154,7 @@ class NetmapDeltaPersistenceTest {
         assertEquals(2, currentRevision(restored()));
     }
 
-    /** A crash during a write can truncate the netmap file at any byte. */
+    /** Tests recovery from a truncated netmap file. A crash during a write can truncate the file at any byte. */
     @Test
     void restoresCompleteLinesOfTruncatedFile() throws IOException {
         VerifiedNetmapStore netmapStore = netmapStore();

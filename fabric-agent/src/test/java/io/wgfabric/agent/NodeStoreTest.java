@@ -16,7 +16,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
@@ -116,7 +116,10 @@ class NodeStoreTest {
         assertFalse(Files.exists(temp.resolve("node")));
     }
 
-    /** A path that ends in a dot cannot be removed, just like a mount point (rmdir(2): EINVAL and EBUSY). */
+    /**
+     * Tests that erasing empties a directory that cannot be deleted. A path that ends in a dot cannot be removed, just
+     * like a mount point (rmdir(2): EINVAL and EBUSY).
+     */
     @Test
     void undeletableDirectoryIsLeftEmpty() throws IOException {
         NodeStore store = new NodeStore(temp.resolve("node").resolve("."));
@@ -170,13 +173,16 @@ class NodeStoreTest {
         assertFalse(restarted.toString().contains("PrivateKey("), "toString() must not contain private keys");
     }
 
-    /** Makes the next write of the named file fail, as in a crash, by putting a directory at its temporary path. */
+    /**
+     * Makes the next write of the named file fail. Simulates a crash by putting a directory at the file's temporary
+     * path.
+     */
     private Path block(String name) throws IOException {
         Path file = temp.resolve("node").resolve(name);
         return Files.createDirectories(file.resolveSibling(name + ".new").resolve("blocker"));
     }
 
-    /** Replaces the blocking directory with the partial temporary file that an interrupted write leaves behind. */
+    /** Undoes {@link #block}. Leaves a half-written temporary file, as a crash would. */
     private static void unblock(Path blocker) throws IOException {
         Files.delete(blocker);
         Files.delete(blocker.getParent());
@@ -187,7 +193,7 @@ class NodeStoreTest {
     @ValueSource(strings = {"wireguard.json", "tls.key", "tls.pub", "joining.json"})
     void neverReusesRequestIdWithDifferentKeys(String name) throws IOException {
         RequestId first = store().beginJoin("hash");
-        NodeKeys keys = store().publicKeys();
+        NodePublicKeys keys = store().publicKeys();
         KeyPair tls = store().pendingTlsKeys();
         Path blocker = block(name);
         assertThrows(IOException.class, () -> store().beginJoin("another token"));
@@ -208,7 +214,7 @@ class NodeStoreTest {
         assertThrows(IOException.class, () -> store().beginJoin("hash"));
         unblock(blocker);
         RequestId request = store().beginJoin("hash");
-        NodeKeys keys = store().publicKeys();
+        NodePublicKeys keys = store().publicKeys();
         assertEquals(request, store().beginJoin("hash"));
         assertEquals(keys, store().publicKeys());
     }
@@ -217,7 +223,7 @@ class NodeStoreTest {
     @ValueSource(strings = {"tls.key", "tls.crt", "authorities.json", "node.json"})
     void interruptedCompleteJoinCanBeRetried(String name) throws IOException {
         RequestId request = store().beginJoin("hash");
-        NodeKeys keys = store().publicKeys();
+        NodePublicKeys keys = store().publicKeys();
         PublicKey tls = store().pendingTlsKeys().getPublic();
         Path blocker = block(name);
         assertThrows(IOException.class, () -> complete(store()));

@@ -19,7 +19,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
@@ -130,7 +130,7 @@ class ReconcileLoopTest {
         return effects;
     }
 
-    /** Brings up the tunnel and stops before the wait for the next resync. */
+    /** Runs the reconcile loop until the tunnel is up. Does not wait for the next periodic pass. */
     private void converge() throws InterruptedException {
         runPass();
         wireGuard.handshake(ObservedWireGuardState.MAIN, members.get(1).keys().main(), START);
@@ -149,7 +149,7 @@ class ReconcileLoopTest {
         agent.restoreNetmap(List.of());
     }
 
-    private static Member member(int number, NodeKeys keys) {
+    private static Member member(int number, NodePublicKeys keys) {
         Instant joined = Instant.EPOCH.plusSeconds(number);
         return peerMember(number, keys, addresses("198.18.0." + number), addresses("192.0.2." + number), joined, null);
     }
@@ -177,7 +177,7 @@ class ReconcileLoopTest {
         }
     }
 
-    /** Records the effects on WireGuard and on the host in one list. */
+    /** A fake WireGuard backend and host. Records the changes to both in one list. */
     private final class FakeSystem implements WireGuardBackend, ReconcileLoop.Host {
         @Override
         public ObservedWireGuardState read() {

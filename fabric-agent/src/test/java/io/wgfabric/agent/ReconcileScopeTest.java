@@ -16,7 +16,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.nio.ByteBuffer;
@@ -52,7 +52,7 @@ class ReconcileScopeTest {
                 new NodeName("n" + number),
                 number <= HUBS ? Role.MGMT : Role.PEER,
                 List.of(Address.parse("10.9." + number / 256 + "." + number % 256)),
-                new NodeKeys(key(2 * number), key(2 * number + 1)),
+                new NodePublicKeys(key(2 * number), key(2 * number + 1)),
                 new NodeEndpoints(List.of(Address.parse("198.18." + number / 256 + "." + number % 256)), 51820, 51821),
                 Instant.EPOCH.plusSeconds(number),
                 null,
@@ -70,7 +70,7 @@ class ReconcileScopeTest {
         assertNull(next(), "the first pass must be a full pass");
     }
 
-    /** Simulates a successful reconcile pass and returns the peers that it covered. */
+    /** Simulates a successful reconcile pass. Returns the peers that the pass covered. */
     private @Nullable PeerSubset next(NodeId... unstable) {
         members.sort(Comparator.comparing(Member::id));
         Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);

@@ -17,7 +17,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -55,7 +55,7 @@ public final class TestFixtures {
 
     public static Member peerMember(
             long id,
-            NodeKeys keys,
+            NodePublicKeys keys,
             List<Address> overlay,
             List<Address> underlay,
             Instant joined,

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a node trusts a new CA only if a netmap lists it and an already trusted CA has cross-signed it. */
+/** Tests when a node trusts a new CA. A netmap must list the CA, and a trusted CA must have cross-signed it. */
 class TrustBundleUpdateTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
     private final Instant now = Instant.now();

@@ -95,7 +95,7 @@ class VerifiedNetmapStoreTest {
         VerifiedNetmapStore netmapStore = netmapStore();
         netmapStore.accept(netmap(2, 40));
 
-        String message = "revision 5000 of epoch 1 belongs to a superseded epoch: the cluster was recovered as epoch 2";
+        String message = "before a disaster recovery (revision 5000 of epoch 1; the current epoch is 2)";
         assertFailsWith(CryptoException.class, message, () -> netmapStore.accept(netmap(1, 5_000)));
         assertEquals(version(2, 40), netmapStore.latestVersion());
     }

@@ -13,7 +13,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.KeyRotation.Phase;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -26,7 +26,7 @@ class WireGuardKeysTest {
     private final WireGuardKeys keys = WireGuardKeys.generate();
     private final PrivateKey next = PrivateKey.generate(new SecureRandom());
 
-    private static Member self(NodeKeys published, @Nullable Phase phase) {
+    private static Member self(NodePublicKeys published, @Nullable Phase phase) {
         KeyRotation rotation = phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1));
         return peerMember(1, published, List.of(), List.of(), Instant.EPOCH, rotation);
     }
@@ -40,7 +40,7 @@ class WireGuardKeysTest {
     }
 
     private WireGuardKeys advance(
-            WireGuardKeys from, NodeKeys published, @Nullable Phase phase, ObservedWireGuardState actual) {
+            WireGuardKeys from, NodePublicKeys published, @Nullable Phase phase, ObservedWireGuardState actual) {
         return from.advance(self(published, phase), actual, () -> next);
     }
 
@@ -56,13 +56,16 @@ class WireGuardKeysTest {
     @Test
     void promotesPublishedKey() {
         WireGuardKeys withNextKey = keys.withNext(InterfaceSlot.SPARE, next);
-        NodeKeys published = new NodeKeys(keys.publicKeys().main(), next.publicKey());
+        NodePublicKeys published = new NodePublicKeys(keys.publicKeys().main(), next.publicKey());
         WireGuardKeys promoted = advance(withNextKey, published, Phase.READY, actual(next));
         assertEquals(next, promoted.current(InterfaceSlot.SPARE));
         assertNull(promoted.next(InterfaceSlot.SPARE));
     }
 
-    /** An agent that crashes before it replaces an interface's key must recognize the old key after a restart. */
+    /**
+     * Tests that the agent keeps a key that an interface still uses. After a crash during a key replacement, the agent
+     * must recognize the old key.
+     */
     @Test
     void retainsKeyStillInstalledOnInterface() {
         WireGuardKeys withNextKey = keys.withNext(InterfaceSlot.SPARE, next);
@@ -71,7 +74,7 @@ class WireGuardKeysTest {
                 advance(withNextKey, keys.publicKeys(), null, actual(next)),
                 "the installed key must be kept after an aborted rotation");
         assertNull(advance(withNextKey, keys.publicKeys(), null, actual(null)).next(InterfaceSlot.SPARE));
-        NodeKeys published = new NodeKeys(keys.publicKeys().main(), next.publicKey());
+        NodePublicKeys published = new NodePublicKeys(keys.publicKeys().main(), next.publicKey());
         assertSame(
                 withNextKey, advance(withNextKey, published, Phase.READY, actual(keys.current(InterfaceSlot.SPARE))));
     }

@@ -8,7 +8,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of the hash-chained audit log, recording who submitted a command, when, and with what outcome.
+ * An entry of the hash-chained audit log. It records who submitted a command, when, and with what outcome.
  *
  * @param number the position in the log, starting at 1
  * @param revision the revision at which the command was applied

@@ -13,8 +13,8 @@ public record AuditLogCursor(long epoch, long entry) {
 
     public AuditLogCursor {
         if (epoch < 1 || entry < 0) {
-            throw new IllegalArgumentException("invalid cursor: in the audit log position EPOCH:ENTRY (e.g. 1:42),"
-                    + " epoch must be at least 1 and entry must not be negative");
+            throw new IllegalArgumentException("invalid cursor: expected an audit log position EPOCH:ENTRY"
+                    + " with EPOCH >= 1 and ENTRY >= 0, e.g. 1:42");
         }
     }
 
@@ -25,7 +25,7 @@ public record AuditLogCursor(long epoch, long entry) {
      */
     public static AuditLogCursor parse(String text) {
         if (!text.matches("[0-9]{1,18}:[0-9]{1,18}")) {
-            throw new IllegalArgumentException("invalid cursor: expected EPOCH:ENTRY, e.g. 1:42");
+            throw new IllegalArgumentException("invalid cursor: expected an audit log position EPOCH:ENTRY, e.g. 1:42");
         }
         int colon = text.indexOf(':');
         return new AuditLogCursor(Long.parseLong(text, 0, colon, 10), Long.parseLong(text.substring(colon + 1)));

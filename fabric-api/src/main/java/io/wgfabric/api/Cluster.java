@@ -16,7 +16,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The identity and cluster-wide settings of a fabric.
+ * The identity and global settings of a cluster.
  *
  * @param epoch incremented by every recovery or restore, so that nodes reject messages from managers of an earlier
  *     epoch
@@ -75,7 +75,10 @@ public record Cluster(
                 : Optional.ofNullable(versions.get(versions.size() - 1).policy());
     }
 
-    /** Returns up to {@code Limits.MAX_POLICY_VERSIONS} recent access policy versions, the active one last. */
+    /**
+     * Returns the recent versions of the access policy. The active one is last. There are at most {@code
+     * Limits.MAX_POLICY_VERSIONS}.
+     */
     public List<PolicyVersion> policyVersions() {
         return policies == null ? List.of() : policies;
     }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Command {
 
-    /** Returns the cluster's feature level (compatibility version) from which all managers can read this command. */
+    /** Returns the lowest cluster compatibility version (feature level) that supports this command's field values. */
     default int contentFeatureLevel() {
         return 1;
     }
@@ -113,8 +113,8 @@ public sealed interface Command {
     }
 
     /**
-     * Reserves an address for a node name, whether that node currently leases the address or joins later. A name can
-     * have one reservation per address family.
+     * Reserves an overlay address for the node with the given name, which need not have joined yet. A name can have one
+     * reservation per address family.
      */
     record ReserveAddress(Address address, NodeName name) implements Command {
         public ReserveAddress {
@@ -123,14 +123,20 @@ public sealed interface Command {
         }
     }
 
-    /** Deletes an address's reservation or, if it has none, ends the cool-down that delays its reuse. */
+    /**
+     * Makes an IP address available for allocation. The address must be reserved, or recently released and not yet
+     * reusable.
+     */
     record ReleaseAddress(Address address) implements Command {
         public ReleaseAddress {
             Objects.requireNonNull(address);
         }
     }
 
-    /** Adds an operator with a unique ID and name. The caller generates its secret; managers store only a hash. */
+    /**
+     * Adds an API credential (operator) with a unique ID and name. Managers store only a hash of its secret, which the
+     * caller generates.
+     */
     record CreateOperator(Operator operator) implements Command {
         public CreateOperator {
             Objects.requireNonNull(operator);
@@ -152,7 +158,7 @@ public sealed interface Command {
     }
 
     /**
-     * Completes a signing key rotation, after which signatures of the old key are no longer trusted. Retiring a token
+     * Completes a signing key rotation. Signatures of the old key are no longer trusted afterwards. Retiring a token
      * key or CA also revokes the join tokens that depend on it.
      *
      * @param generation the version number of the old key
@@ -198,7 +204,7 @@ public sealed interface Command {
             sameSite = Boolean.TRUE.equals(sameSite) ? sameSite : null;
         }
 
-        /** Creates a command that approves routes that must not overlap those of other nodes. */
+        /** Creates a command that approves a node's subnet routes. They must not overlap another node's routes. */
         public ApproveRoutes(NodeId node, List<Prefix> networks) {
             this(node, networks, null);
         }
@@ -210,13 +216,13 @@ public sealed interface Command {
     }
 
     /**
-     * Resets the cluster's clock to the time on which the managers agree, even if that is earlier. Anything that a
-     * wrong clock dated in the future is moved to the present and keeps its duration.
+     * Resets the cluster's stored time to match the managers' clocks. This may move it backward. Anything that a wrong
+     * clock dated in the future is moved to the present and keeps its duration.
      */
     record SetTime() implements Command {}
 
     /**
-     * Allows a node to renew a certificate that expired too long ago for normal renewal. The certificate is treated as
+     * Allows a node to renew a long-expired certificate. Normal renewal would reject it. The certificate is treated as
      * if it had just expired. The node keeps its name, addresses and keys.
      */
     record RenewNode(NodeId node) implements Command {
@@ -255,7 +261,7 @@ public sealed interface Command {
     }
 
     /**
-     * Changes the fabric's DNS domain and custom DNS records.
+     * Changes the cluster's DNS domain and custom DNS records.
      *
      * @param domain the new domain; null to leave it unchanged
      * @param add records to add; their names must not belong to a node

@@ -10,8 +10,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameters of a new join token, from an application or as the body of {@code POST /v1/tokens}. Only the role is
- * required.
+ * The parameters of a new join token. Applications pass them directly or as the body of {@code POST /v1/tokens}. Only
+ * the role is required.
  *
  * @param role {@code peer} or {@code mgmt}
  * @param ttlSeconds the token's lifetime; defaults to one hour
@@ -31,12 +31,14 @@ public record CreateTokenRequest(
         @Nullable Boolean needsApproval,
         @Nullable Long graceSeconds) {
 
-    /** Returns a request for a token that is valid immediately for the given number of joins, or 0 for unlimited. */
+    /**
+     * Returns a request for a join token that is valid immediately. It allows {@code uses} joins; 0 means unlimited.
+     */
     public static CreateTokenRequest of(Role role, Duration ttl, int uses) {
         return new CreateTokenRequest(role.text(), ttl.toSeconds(), uses, null, null, null, null, null, null);
     }
 
-    /** Returns a builder whose defaults admit one peer within one hour. */
+    /** Returns a builder for a join token request. By default, the token admits one peer and lasts one hour. */
     public static Builder builder() {
         return new Builder();
     }
@@ -117,7 +119,7 @@ public record CreateTokenRequest(
             return this;
         }
 
-        /** Makes joining nodes ephemeral: each is removed after being offline for the grace period. */
+        /** Makes joining nodes ephemeral. Such a node is removed after it has been offline for the grace period. */
         public Builder ephemeral(Duration grace) {
             graceSeconds = grace.toSeconds();
             return this;

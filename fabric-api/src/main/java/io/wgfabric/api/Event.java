@@ -47,7 +47,9 @@ public sealed interface Event {
 
     record AddressReserved(Address address, NodeName name) implements Event {}
 
-    /** An address was freed: its reservation was deleted, or the cool-down that delays its reuse was ended. */
+    /**
+     * An IP address became available for allocation. Its reservation was deleted, or its reuse delay was ended early.
+     */
     record AddressReleased(Address address) implements Event {}
 
     record OperatorCreated(OperatorId operator) implements Event {}
@@ -66,11 +68,11 @@ public sealed interface Event {
 
     record IdentityProviderSet() implements Event {}
 
-    /** Pre-shared keys were enabled or disabled, or were already in the requested state. */
+    /** Pre-shared keys were enabled or disabled. Also emitted if the setting did not change. */
     record PresharedKeysSet(PresharedKeyState keys) implements Event {}
 
     /**
-     * The replicated state's clock was reset to the time on which the managers agree.
+     * The time stored in the cluster state was corrected to match the managers' clocks.
      *
      * @param letIn the nodes whose quarantine expired early because of the wrong time, and which may need to be
      *     quarantined again

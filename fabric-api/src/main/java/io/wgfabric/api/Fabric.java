@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 public interface Fabric extends AutoCloseable {
 
     /**
-     * Submits a command, which is applied in the same order on every manager.
+     * Submits a command to the cluster. Every manager applies commands in the same order.
      *
      * <p>The stage completes with the outcome once the command is durable on a quorum and visible in {@link #view()}. A
      * rejection is a normal result, not an exception. The stage fails with {@link UnavailableException} if the cluster
@@ -25,18 +25,18 @@ public interface Fabric extends AutoCloseable {
     CompletionStage<FabricView> freshView();
 
     /**
-     * Returns the node and token events after a cursor, waiting until at least one newer command has been applied. The
-     * events cover nodes that joined, changed or left, and tokens that were created, used or revoked. One batch spans
-     * at most 1,000 commands.
+     * Returns the node and token events after a position in the audit log. Waits until at least one newer command has
+     * been applied. The events cover nodes that joined, changed or left, and tokens that were created, used or revoked.
+     * One batch spans at most 1,000 commands.
      *
      * <p>Cancel the future to stop waiting. It fails with {@link UnavailableException} when the fabric is closed.
      */
     CompletableFuture<EventBatch> changesAfter(AuditLogCursor cursor);
 
     /**
-     * Registers a listener that receives the latest view of the replicated state after each change. Rapid changes may
-     * be coalesced into one call, and calls never overlap. The listener must not block, because that delays other
-     * listeners.
+     * Registers a listener for changes of the replicated state. It receives the latest view after each change. Rapid
+     * changes may be coalesced into one call, and calls never overlap. The listener must not block, because that delays
+     * other listeners.
      */
     Subscription watch(Consumer<FabricView> listener);
 

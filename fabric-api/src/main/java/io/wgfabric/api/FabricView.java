@@ -53,7 +53,7 @@ public interface FabricView {
 
     Optional<Node> node(NodeName name);
 
-    /** Returns the node that leases the given overlay address, if any. */
+    /** Returns the node to which the given overlay address is allocated, if any. */
     Optional<Node> node(Address address);
 
     /** Returns the usage of each address pool, in allocation order. */
@@ -63,8 +63,8 @@ public interface FabricView {
     Optional<AddressStatus> address(Address address);
 
     /**
-     * Returns a page of the leased, reserved, held and released addresses in ascending order. Addresses that were never
-     * used are omitted.
+     * Returns a page of overlay addresses in ascending order. It covers only addresses that have ever been allocated or
+     * reserved.
      *
      * @param after the exclusive lower bound; null for the first page
      * @param limit the maximum number of results
@@ -72,8 +72,8 @@ public interface FabricView {
     List<AddressStatus> addresses(@Nullable Address after, int limit);
 
     /**
-     * Returns whether the node is a removed manager, which can never be a manager again. Only the last
-     * {@code Limits.MAX_REMOVED_MANAGERS} are tracked.
+     * Returns whether the node is a manager that was removed from the cluster. Such a node can never be a manager
+     * again. Only the last {@code Limits.MAX_REMOVED_MANAGERS} are tracked.
      */
     boolean isRemovedManager(NodeId id);
 
@@ -107,15 +107,16 @@ public interface FabricView {
 
     Optional<Operator> operator(OperatorId id);
 
-    /** Returns all operators, ordered by ID. */
+    /** Returns all API credentials (operators), ordered by ID. */
     Collection<Operator> operators();
 
     /** Returns the last {@code Limits.MAX_AUDIT_ENTRIES} administrative commands and joins, oldest first. */
     List<AuditEntry> audit();
 
     /**
-     * Returns the audit log of automatic commands and nodes' own updates, oldest first. It is a separate hash chain of
-     * {@code Limits.MAX_ROUTINE_AUDIT_ENTRIES} entries, so that a busy node cannot evict administrative entries.
+     * Returns the audit log of routine changes, oldest first. Routine changes are automatic or made by nodes
+     * themselves. This log is a separate hash chain of {@code Limits.MAX_ROUTINE_AUDIT_ENTRIES} entries, so that a busy
+     * node cannot evict administrative entries.
      */
     List<AuditEntry> routineAudit();
 

@@ -12,11 +12,11 @@ public sealed interface Outcome {
     /**
      * Returns this outcome if the command was accepted.
      *
-     * @throws RejectedException if the command was rejected
+     * @throws CommandRejectedException if the command was rejected
      */
     Accepted orThrow();
 
-    /** The outcome of a command that took effect in full. */
+    /** The outcome of a successful command. The command took effect in full. */
     record Accepted(Revision revision, List<Event> events) implements Outcome {
         public Accepted {
             events = List.copyOf(events);
@@ -32,7 +32,7 @@ public sealed interface Outcome {
     record Rejected(Revision revision, Rejection rejection) implements Outcome {
         @Override
         public Accepted orThrow() {
-            throw new RejectedException(rejection);
+            throw new CommandRejectedException(rejection);
         }
     }
 }

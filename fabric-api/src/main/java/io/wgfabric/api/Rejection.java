@@ -34,14 +34,23 @@ public record Rejection(Reason reason, String message) {
         ROTATION_WRONG_PHASE("rotation-wrong-phase", Category.CONFLICT),
         /** A manager's software is too old for the command or the cluster. Upgrade that manager. */
         LEVEL_TOO_LOW("level-too-low", Category.CONFLICT),
-        /** The managers, or the key that encrypts the cluster's secrets, have changed. Retry with a new command. */
+        /**
+         * The command was built for an outdated manager list or encryption key. This is the key that encrypts the
+         * cluster's secrets. Retry with a new command.
+         */
         SEALING_OUTDATED("sealing-outdated", Category.CONFLICT),
-        /** The address cannot be released, because it is neither reserved nor in its cool-down before reuse. */
+        /**
+         * The address to release is neither reserved nor recently freed. Only a reserved address, or one that is
+         * waiting to become reusable, can be released.
+         */
         ADDRESS_UNKNOWN("address-unknown", Category.NOT_FOUND),
-        /** The signing keys changed after the command was created, or are being rotated. Check them, then retry. */
+        /**
+         * The command conflicts with a signing key rotation. The keys changed after the command was created, or a
+         * rotation is in progress. Check the keys, then retry.
+         */
         SIGNING_KEY_OUTDATED("signing-key-outdated", Category.CONFLICT),
         OPERATOR_UNKNOWN("operator-unknown", Category.NOT_FOUND),
-        /** Another operator already has this ID or name. */
+        /** An API credential (operator) with this ID or name already exists. */
         OPERATOR_EXISTS("operator-exists", Category.CONFLICT),
         LAST_ADMIN("last-admin", Category.CONFLICT),
         NOT_ALLOWED("not-allowed", Category.DENIED),
@@ -75,7 +84,7 @@ public record Rejection(Reason reason, String message) {
         CONFLICT,
         /** A pool is exhausted or a limit is reached. An operator must free capacity. */
         EXHAUSTED,
-        /** The fabric is temporarily unable to process the command. Retry later. */
+        /** The cluster is temporarily unable to process the command. Retry later. */
         UNAVAILABLE
     }
 }

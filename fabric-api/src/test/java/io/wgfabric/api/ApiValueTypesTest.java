@@ -18,7 +18,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
@@ -105,7 +105,7 @@ class ApiValueTypesTest {
         assertFalse(NodeId.isValid(text));
     }
 
-    /** Rejected input could be a secret entered in the wrong field, so parse errors must not repeat it. */
+    /** Tests that parse errors do not repeat the input. It could be a secret entered in the wrong field. */
     @ParameterizedTest
     @ValueSource(strings = {"swordfish", "swordfish/8", "10.0.0.0/swordfish", "10.0.0.1:swordfish", "[swordfish]:1"})
     void parseErrorsDoNotEchoInput(String text) {
@@ -143,7 +143,8 @@ class ApiValueTypesTest {
     @Test
     void interfaceSlotsRequireDistinctKeysAndPorts() {
         PublicKey key = PublicKey.parse("xTIBA5rboUvnH4htodjb6e697QjLERt1NAB4mZqp8Dg=");
-        assertThrows(IllegalArgumentException.class, () -> new NodeKeys(key, key).requireValidForAgent(Role.PEER));
+        assertThrows(
+                IllegalArgumentException.class, () -> new NodePublicKeys(key, key).requireValidForAgent(Role.PEER));
         assertThrows(IllegalArgumentException.class, () -> new NodeEndpoints(List.of(), 51820, 51820));
     }
 

@@ -9,8 +9,8 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
 import io.wgfabric.cli.logging.ConsoleLogging;
+import io.wgfabric.cli.support.DefaultNodeName;
 import io.wgfabric.cli.support.FastArgParser;
-import io.wgfabric.cli.support.HostName;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.JoinResponse;
@@ -148,7 +148,7 @@ abstract class AgentCommand implements Callable<Integer> {
             logOptions.apply();
             NodeStore store = nodeOptions.store();
             int nextPort = wireguardPort == 65_535 ? wireguardPort - 1 : wireguardPort + 1;
-            NodeName nodeName = new NodeName(name == null ? HostName.toNodeName("peer") : name);
+            NodeName nodeName = new NodeName(name == null ? DefaultNodeName.toNodeName("peer") : name);
             int standbyPort = sparePort == null ? nextPort : sparePort;
             List<String> managers = managerOption.addressStrings();
             var options = new JoinClient.JoinOptions(
@@ -166,8 +166,8 @@ abstract class AgentCommand implements Callable<Integer> {
             String name = response.node().name().text();
             String addresses =
                     response.node().addresses().stream().map(Address::toString).collect(joining(" and "));
-            String pending =
-                    "This node is pending and will connect once approved. An operator must run: fabric node approve ";
+            String pending = "This node is pending approval and cannot connect yet. An"
+                    + " operator must run: fabric node approve ";
             return "Joined cluster " + response.cluster() + " as " + name + " with " + addresses + " on "
                     + interfaceName + ".\n" + (response.node().isPending() ? pending + name + "\n" : "");
         }

@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Command-line options for a peer's agent, which runs after the node has joined. */
+/** Command-line options for the agent on a peer. The agent runs after the node has joined. */
 final class AgentOptions {
     private static final Logger LOGGER = System.getLogger(AgentOptions.class.getName());
 

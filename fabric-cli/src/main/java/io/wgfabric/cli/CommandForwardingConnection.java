@@ -10,16 +10,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A Unix socket connection over which the CLI asks the node running on this host to execute a command. Each frame has a
- * type, a length and UTF-8 text.
+ * A Unix socket connection that forwards a CLI command to the local node process. Each frame has a type, a length and
+ * UTF-8 text.
  *
  * <pre>
  * client   COMMAND        PROCEED                        LINE
  * server            READY         OUT, ERR, READ_LINE ...      EXIT
  * </pre>
  *
- * <p>A server declines a command by closing the connection instead of sending {@code READY}. Nothing runs before
- * {@code PROCEED}, so a client that times out can safely run the command itself. Not thread-safe.
+ * <p>A server declines a command by closing the connection instead of sending {@code READY}. Nothing runs before {@code
+ * PROCEED}, so a client that times out can safely run the command itself. Not thread-safe.
  */
 final class CommandForwardingConnection implements AutoCloseable {
     static final int MAX_TEXT_LENGTH = 32 << 10;
@@ -28,7 +28,7 @@ final class CommandForwardingConnection implements AutoCloseable {
     static final String SEPARATOR = "\0";
 
     enum FrameType {
-        /** The CLI's request to run a command: its {@link #buildId}, terminal capabilities and arguments. */
+        /** The CLI's request to run a command. It carries the {@link #buildId}, terminal capabilities and arguments. */
         COMMAND,
         READY,
         PROCEED,
@@ -82,7 +82,7 @@ final class CommandForwardingConnection implements AutoCloseable {
     String expect(FrameType type) throws IOException {
         Frame frame = receive();
         if (frame.type() != type) {
-            throw new IOException("the CLI and the local node are out of step: expected frame " + type
+            throw new IOException("protocol error between the CLI and the local node: expected frame " + type
                     + " but received " + frame.type());
         }
         return frame.text();
@@ -98,7 +98,7 @@ final class CommandForwardingConnection implements AutoCloseable {
         return bytes;
     }
 
-    /** Closes this connection after a timeout, unless the returned watchdog is canceled first. */
+    /** Schedules this connection to close after a timeout. Cancel the returned watchdog to keep it open. */
     Watchdog closeAfter(long seconds) {
         Watchdog watchdog = new Watchdog(seconds);
         watchdog.start();

@@ -29,7 +29,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Runs CLI commands inside a running node's JVM, to save them the JVM startup time. It listens on a Unix socket in the
+ * Runs CLI commands inside a running node's JVM. This avoids the JVM startup time. It listens on a Unix socket in the
  * data directory and serves only its owner and root, who can already read the node's credential.
  *
  * <p>It declines commands that take files, because a service may see a different file system, and commands that run
@@ -40,7 +40,7 @@ final class CommandForwardingServer implements AutoCloseable {
 
     private static final int MAX_CONCURRENT_COMMANDS = 8;
 
-    /** Closes a CLI connection after this time, so that a command cannot wait at a prompt forever. */
+    /** The maximum lifetime of a CLI connection. It keeps a command from waiting at a prompt forever. */
     private static final long CONNECTION_TIMEOUT_SECONDS = 600;
 
     private final Path socketFile;
@@ -112,7 +112,10 @@ final class CommandForwardingServer implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "Stopped listening for CLI commands; they run in their own JVM: {0}", e.toString());
+            LOGGER.log(
+                    Level.DEBUG,
+                    "Stopped accepting forwarded CLI commands; each will start its own JVM: {0}",
+                    e.toString());
             close();
         }
     }
@@ -131,7 +134,10 @@ final class CommandForwardingServer implements AutoCloseable {
             }
         } catch (IOException | ParameterException e) {
             // If the client is still connected, it runs the command itself and reports any error.
-            LOGGER.log(Level.DEBUG, "Cannot run a command for the CLI, which will run it itself: {0}", e.getClass());
+            LOGGER.log(
+                    Level.DEBUG,
+                    "Cannot run a forwarded CLI command; the CLI will run it in its own JVM: {0}",
+                    e.getClass());
         } catch (RuntimeException e) {
             LOGGER.log(Level.WARNING, "Failed to run a command on behalf of the CLI", e);
         } finally {
@@ -193,7 +199,7 @@ final class CommandForwardingServer implements AutoCloseable {
         }
     }
 
-    /** Sends a command's output to the CLI without buffering, so that standard output and error stay in order. */
+    /** Sends a command's output to the CLI without buffering. This keeps standard output and error in order. */
     private static final class FrameWriter extends Writer {
         private final CommandForwardingConnection client;
         private final FrameType type;

@@ -16,7 +16,10 @@ import picocli.CommandLine.Model.OptionSpec;
  * because they would appear in help and shell completion.
  */
 final class DeprecatedCliNames implements IParameterPreprocessor {
-    /** For each command, maps a former option or first positional argument to its current name. */
+    /**
+     * The current names of renamed CLI arguments. Keyed by command, then by the former option or first positional
+     * argument.
+     */
     private static final Map<String, Map<String, String>> RENAMED = Map.ofEntries(
             Map.entry("fabric apply", Map.of("--plan", "--dry-run")),
             Map.entry("fabric audit", Map.of("--place", "--cursor-file")),
@@ -39,7 +42,7 @@ final class DeprecatedCliNames implements IParameterPreprocessor {
         }
     }
 
-    /** Returns the arguments that follow a command, with former names replaced. Option values are left unchanged. */
+    /** Replaces deprecated names in a command's arguments. Option values are left unchanged. */
     static List<String> translate(CommandSpec command, List<String> arguments) {
         Map<String, String> renamed = RENAMED.getOrDefault(command.qualifiedName(), Map.of());
         List<String> translated = new ArrayList<>(arguments);

@@ -29,10 +29,13 @@ import org.jspecify.annotations.Nullable;
  * classes and uses no lambdas.
  */
 public final class FabricMain {
-    /** How long the CLI waits for the node on this host to accept a command before running the command itself. */
+    /** How long the CLI waits for the local daemon to accept a forwarded command. The CLI then runs it itself. */
     private static final long READY_TIMEOUT_SECONDS = 1;
 
-    /** How long the CLI waits for output from a delegated command. It is enough to try every manager in turn. */
+    /**
+     * How long the CLI waits for output from the local daemon. This is long enough for a forwarded command to try all
+     * managers.
+     */
     private static final long IDLE_TIMEOUT_SECONDS = 300;
 
     private static final int NOT_HANDLED = -1;
@@ -104,7 +107,7 @@ public final class FabricMain {
         }
     }
 
-    /** Returns the Unix socket of the node on this host, or null if the command addresses a remote cluster. */
+    /** Returns the path of the local node's Unix socket. Null if the command targets a remote cluster. */
     private static @Nullable Path socketPath(List<String> arguments) throws IOException {
         if (arguments.isEmpty()) {
             return null;

@@ -1,6 +1,6 @@
 package io.wgfabric.cli;
 
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.ServiceLoader;
@@ -21,7 +21,9 @@ final class LazySubcommandLoader {
         }
     }
 
-    /** Adds the subcommand named by the first argument, or else stubs that suffice for help and suggestions. */
+    /**
+     * Registers only the subcommand being run. If there is none, registers lightweight stubs for help and suggestions.
+     */
     static void add(CommandLine parent, List<String> arguments) {
         List<String> args = DeprecatedCliNames.translate(parent.getCommandSpec(), arguments);
         for (Class<?> child : children(parent, false)) {
@@ -51,7 +53,7 @@ final class LazySubcommandLoader {
     }
 
     private static List<Class<?>> children(CommandLine parent, boolean includeProviders) {
-        Subcommands annotation = parent.getCommand().getClass().getAnnotation(Subcommands.class);
+        LazySubcommands annotation = parent.getCommand().getClass().getAnnotation(LazySubcommands.class);
         List<Class<?>> children = new ArrayList<>(annotation == null ? List.of() : List.of(annotation.value()));
         if (includeProviders && parent.getParent() == null) {
             ServiceLoader.load(SubcommandProvider.class).forEach(provider -> children.add(provider.command()));

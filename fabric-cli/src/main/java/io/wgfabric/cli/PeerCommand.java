@@ -18,7 +18,7 @@ import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.FastArgParser;
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -51,7 +51,7 @@ import picocli.CommandLine.Spec;
             "  fabric peer join --token TOKEN",
             "  fabric peer status",
         })
-@Subcommands({
+@LazySubcommands({
     AgentCommand.JoinCommand.class,
     AgentCommand.RunCommand.class,
     PeerCommand.StatusCommand.class,
@@ -115,8 +115,8 @@ final class PeerCommand {
         private @Nullable NodeStore runningNode;
 
         /**
-         * Makes this command report on the node in this process. Returns false for JSON or YAML output, because the
-         * agent would then keep the serialization library in memory.
+         * Makes this command show the status of the agent running in this process. Returns false for JSON or YAML
+         * output, because the agent would then keep the serialization library in memory.
          */
         boolean bindTo(NodeStore store) {
             runningNode = store;
@@ -231,11 +231,13 @@ final class PeerCommand {
                 arity = "1..*",
                 paramLabel = "CIDR",
                 split = ",",
-                description = "Comma-separated routes to advertise, replacing the current ones. Use"
-                        + " 'hub' to relay between nodes, or 'none' to advertise nothing.")
+                description = "Comma-separated routes to advertise, replacing the current ones. Use 'hub' to offer"
+                        + " this node as a relay for other nodes, or 'none' to advertise nothing.")
         private List<String> routes = List.of();
 
-        @Option(names = "--withdraw", description = "Stop routing approved subnets that this command omits.")
+        @Option(
+                names = "--withdraw",
+                description = "Allow removing approved routes that are missing from the new list.")
         private boolean withdraw;
 
         @Override
@@ -271,14 +273,15 @@ final class PeerCommand {
                         + String.join(",", subnets));
             }
             if (hub) {
-                nodeOptions.println(
-                        name + " is available as a hub. To enable it, an operator runs: fabric node hub " + name);
+                nodeOptions.println(name + " now offers to relay traffic as a hub."
+                        + " To approve, an operator runs: fabric node hub " + name);
             }
             return 0;
         }
 
         /**
-         * Refuses to withdraw an approved subnet route, because other nodes would then send its traffic unencrypted.
+         * Fails if an approved subnet route would no longer be advertised. Other nodes would otherwise send that
+         * subnet's traffic unencrypted.
          */
         private static void requireApprovedRoutesRetained(
                 NodeStore store, IdentityStore.Identity identity, List<String> advertised) throws IOException {
@@ -291,8 +294,9 @@ final class PeerCommand {
                     .filter(approved -> !advertised.contains(approved))
                     .toList();
             if (!withdrawn.isEmpty()) {
-                throw new IOException("other nodes reach " + String.join(", ", withdrawn)
-                        + " through this host; list those routes too, or add --withdraw to remove them");
+                throw new IOException("the new route list omits " + String.join(", ", withdrawn)
+                        + ", which other nodes reach through this host;"
+                        + " include those routes, or add --withdraw to remove them");
             }
         }
     }

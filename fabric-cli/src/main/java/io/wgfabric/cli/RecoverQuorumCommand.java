@@ -69,20 +69,22 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         }
     }
 
-    /** Tells the user how to start the manager that a recovery or a restore from backup has prepared. */
+    /** Prints instructions for starting the manager after a quorum recovery or a restore. */
     static void printNextSteps(
             PrintWriter out, String operation, long epoch, Revision revision, Object manager, Path dataDir) {
         out.println();
-        out.println(operation + " complete: epoch " + epoch + " starts at revision " + revision + " with " + manager
-                + " as the only manager. Start it, then add more managers:");
+        out.println(operation + " complete: " + manager + " is now the only manager"
+                + " (state revision " + revision + ", recovery epoch " + epoch + ")."
+                + " Start it, then add more managers:");
         out.println();
         out.println("    fabric server run --data " + dataDir);
         out.println("    fabric token create --role manager --data " + dataDir);
     }
 
     private static void printPlan(QuorumRecovery.RecoveryPlan plan, PrintWriter out) {
-        out.println("Cluster " + plan.cluster() + " will continue from revision " + plan.revision() + " in epoch "
-                + plan.epoch() + " with " + plan.survivor() + " (" + plan.node() + ") as the only manager.");
+        out.println("Cluster " + plan.cluster() + " will continue from revision " + plan.revision() + " with "
+                + plan.survivor() + " (" + plan.node() + ") as the only manager. This starts epoch " + plan.epoch()
+                + " (each recovery or restore starts a new epoch).");
         out.println(
                 plan.dropped().isEmpty()
                         ? "No other managers will be removed."

@@ -79,8 +79,8 @@ final class RestoreBackupCommand implements Callable<Integer> {
         Revision revision = restore.execute(dataDir, settings, RecoverQuorumCommand.currentUser(), reason, environment);
         RecoverQuorumCommand.printNextSteps(out, "Restore", contents.epoch() + 1, revision, settings.name(), dataDir);
         out.println();
-        out.println("Peers reconnect automatically if this manager has a previous manager's address."
-                + " Otherwise, run on each peer: fabric peer run --manager " + settings.advertise() + ":"
+        out.println("Peers reconnect automatically if this manager uses the address of one of the old "
+                + "managers. Otherwise, run on each peer: fabric peer run --manager " + settings.advertise() + ":"
                 + settings.advertisedPort());
         out.println("Revocations, quarantines and removals made after the"
                 + " backup are lost. Review and repeat them now.");

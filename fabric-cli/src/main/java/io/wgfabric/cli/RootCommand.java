@@ -19,9 +19,9 @@ import io.wgfabric.cli.admin.SigningKeyCommand;
 import io.wgfabric.cli.admin.TokenCommand;
 import io.wgfabric.cli.doctor.DoctorCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
-import io.wgfabric.cli.output.ErrorMessages;
+import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.cli.output.Terminal;
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +52,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
         synopsisSubcommandLabel = "COMMAND",
         description = "A self-managing WireGuard network with replicated managers,"
                 + " join tokens and signed configuration.")
-@Subcommands({
+@LazySubcommands({
     ServerCommand.class,
     TokenCommand.class,
     NodeCommand.class,
@@ -105,7 +105,10 @@ public final class RootCommand {
 
     private RootCommand() {}
 
-    /** Builds the picocli parser with only the subcommands that the arguments need, or all if there are none. */
+    /**
+     * Builds the picocli parser for the given arguments. It has only the subcommands that they need. Without arguments,
+     * it has all subcommands.
+     */
     public static CommandLine commandLine(String... arguments) {
         RootCommand root = new RootCommand();
         CommandLine commandLine = new CommandLine(root);
@@ -157,17 +160,18 @@ public final class RootCommand {
         List<String> suggestions =
                 e instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
         String question = suggestions.isEmpty() ? "" : "did you mean " + String.join(" or ", suggestions) + "? ";
-        command.getErr().println(ERROR_PREFIX + ErrorMessages.oneLine(e) + "; " + question + hint);
+        command.getErr().println(ERROR_PREFIX + ErrorMessageFormatter.oneLine(e) + "; " + question + hint);
         return CommandLine.ExitCode.USAGE;
     }
 
     static int reportFailure(Exception e, PrintWriter err, String command, boolean verbose) {
         // A malformed value, such as a name or port, is a usage error, like an unknown option.
-        boolean isUsageError = ErrorMessages.unwrap(e) instanceof IllegalArgumentException;
+        boolean isUsageError = ErrorMessageFormatter.unwrap(e) instanceof IllegalArgumentException;
         String hint = isUsageError ? "; see '" + command + " --help'" : "";
         RequestId requestId =
-                ErrorMessages.unwrap(e) instanceof ControlPlaneException rejection ? rejection.request() : null;
-        ConsoleLogging.printMessage(err, Level.SEVERE, ERROR_PREFIX, ErrorMessages.oneLine(e) + hint, requestId);
+                ErrorMessageFormatter.unwrap(e) instanceof ControlPlaneException rejection ? rejection.request() : null;
+        ConsoleLogging.printMessage(
+                err, Level.SEVERE, ERROR_PREFIX, ErrorMessageFormatter.oneLine(e) + hint, requestId);
         if (verbose) {
             e.printStackTrace(err);
         }

@@ -11,13 +11,13 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.admin.MeshSettingsCommand;
 import io.wgfabric.cli.admin.SealingKeyCommands;
 import io.wgfabric.cli.logging.ConsoleLogging;
-import io.wgfabric.cli.output.ErrorMessages;
+import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.AddressPoolOptions;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.cli.support.PassphraseOptions;
-import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.TokenIssuer.IssuedToken;
 import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.javalin.http.RestServer;
@@ -54,7 +54,7 @@ import picocli.CommandLine.Spec;
             "  fabric server init                     create a cluster on this host",
             "  fabric server join --token TOKEN       add this host as a manager",
         })
-@Subcommands({
+@LazySubcommands({
     ServerCommand.InitCommand.class,
     ServerCommand.JoinCommand.class,
     ServerCommand.RunCommand.class,
@@ -133,13 +133,16 @@ final class ServerCommand {
                 printError(err, "this manager was removed from the cluster; its data directory can no longer be used");
             } else if (failure != null) {
                 String remedy = "; check the disk and the log above, then run 'fabric server run'";
-                printError(err, "this manager stopped: " + ErrorMessages.oneLine(failure) + remedy);
+                printError(err, "this manager stopped: " + ErrorMessageFormatter.oneLine(failure) + remedy);
             }
             removeHook(shutdownHook);
             return removed || failure != null ? 1 : 0;
         }
 
-        /** Gives a CLI command this process's API client. Returns false if the command cannot run in this process. */
+        /**
+         * Passes this manager's API client to a CLI command that runs in the manager's process. Returns false if the
+         * command cannot run here.
+         */
         private static boolean shareClient(ManagerApiClientFactory.CachingClientProvider access, Object command) {
             if (!(command instanceof AbstractApiCommand apiCommand)) {
                 return false;
@@ -157,7 +160,7 @@ final class ServerCommand {
             ConsoleLogging.printMessage(err, java.util.logging.Level.SEVERE, RootCommand.ERROR_PREFIX, message, null);
         }
 
-        /** Removes the shutdown hook, so that a failure does not exit with the status 0 of a requested shutdown. */
+        /** Removes the shutdown hook. The hook would make a failed manager exit with status 0. */
         private static void removeHook(Thread shutdownHook) {
             try {
                 Runtime.getRuntime().removeShutdownHook(shutdownHook);
@@ -167,7 +170,7 @@ final class ServerCommand {
         }
 
         /**
-         * Stops the manager and exits with status 0 instead of the JVM's signal status, because this is not a failure.
+         * Stops the manager and exits with status 0. The JVM's default status after a signal would indicate a failure.
          */
         private static void stop(ManagerServer server, Runnable stopCommandServer) {
             stopCommandServer.run();
@@ -245,8 +248,9 @@ final class ServerCommand {
             out.println();
             out.println("    " + TokenInfo.joinCommand(Role.PEER, peer.text()));
             out.println();
-            out.println("To add a manager (" + manager.token().uses() + " uses, expires "
-                    + manager.token().expires() + "); three managers tolerate one failure:");
+            out.println("A cluster needs three managers to tolerate one failure. To add a manager ("
+                    + manager.token().uses() + " uses, expires "
+                    + manager.token().expires() + "):");
             out.println();
             out.println("    " + TokenInfo.joinCommand(Role.MGMT, manager.text()));
         }

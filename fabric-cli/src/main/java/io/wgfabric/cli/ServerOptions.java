@@ -2,7 +2,7 @@ package io.wgfabric.cli;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.cli.support.HostName;
+import io.wgfabric.cli.support.DefaultNodeName;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;
@@ -109,7 +109,7 @@ final class ServerOptions {
         String address = advertise == null ? HostPort.detectLocalAddress() : advertise;
         int mainPort = orDefault(wireguardPort, ServerSettings.DEFAULT_WIREGUARD_PORT);
         return applyTo(new ServerSettings(
-                HostName.toNodeName("manager"),
+                DefaultNodeName.toNodeName("manager"),
                 HostPort.parse(address, ServerSettings.DEFAULT_PORT).host(),
                 ServerSettings.DEFAULT_PORT,
                 ServerSettings.DEFAULT_BIND,
@@ -122,7 +122,7 @@ final class ServerOptions {
                 true));
     }
 
-    /** Returns the given settings, overridden by the options on the command line. */
+    /** Returns a copy of the settings with the command-line options applied. */
     ServerSettings applyTo(ServerSettings previous) {
         int newPort = orDefault(port, previous.port());
         // The advertised port follows the listen port, unless they already differ because of port forwarding.

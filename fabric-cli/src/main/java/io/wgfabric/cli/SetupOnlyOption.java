@@ -2,7 +2,7 @@ package io.wgfabric.cli;
 
 import picocli.CommandLine.Option;
 
-/** The {@code --setup-only} option, which lets a script set up a node that a service manager then runs. */
+/** The {@code --setup-only} option. It sets up a node without running it, for example for systemd to start. */
 final class SetupOnlyOption {
     @Option(
             names = "--setup-only",

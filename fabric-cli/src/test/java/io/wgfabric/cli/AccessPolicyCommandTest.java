@@ -17,7 +17,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Tests the CLI commands for access policies, and for the node names, tags and DNS records that they use. */
+/**
+ * Tests the CLI commands for access policies. Also covers the commands for node names, tags and DNS records, which
+ * policies use.
+ */
 class AccessPolicyCommandTest extends ClusterTestBase {
     private static final String POLICY = """
             # Only web may connect to db.
@@ -46,7 +49,10 @@ class AccessPolicyCommandTest extends ClusterTestBase {
         TestCluster.joinAsPeer(new NodeStore(root.resolve(name)), name, TestCluster.issueToken(manager, Role.PEER, 1));
     }
 
-    /** A credential file must keep working after the manager that issued it is removed. */
+    /**
+     * Tests that a credential file is updated with the addresses of new managers. It must keep working after the
+     * manager that issued it is removed.
+     */
     @Test
     void credentialFileLearnsNewManagerAddresses() throws Exception {
         ManagerServer first = cluster.init("m1");

@@ -18,7 +18,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
-/** Tests that the fast parser for agent commands agrees with picocli and falls back to it for anything else. */
+/**
+ * Tests the fast argument parser for agent commands. It must agree with picocli, and fall back to picocli for anything
+ * else.
+ */
 final class AgentCommandTest {
     private static final Pattern ENV_REFERENCE = Pattern.compile("\\$\\{env:(\\w+)");
 

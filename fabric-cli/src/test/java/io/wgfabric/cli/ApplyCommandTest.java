@@ -82,7 +82,7 @@ class ApplyCommandTest extends ClusterTestBase {
         NodeClientFactory.of(store).call("PUT", path, new ApiRequests.SetRoutesRequest(routes), String.class);
     }
 
-    /** Applies a cluster configuration, joins two nodes with the token that it creates, and applies it again. */
+    /** Sets up a cluster with two joined nodes. The configuration is applied before and after they join. */
     private void provision(ManagerServer manager, String text) throws IOException {
         String output = apply(manager, 0, text);
         assertTrue(output.contains("! node gw-1 has not joined yet\n"), output);

@@ -130,7 +130,7 @@ class CliContextCommandTest {
         assertError("'fabric context remove berlin'", "context", "add", "berlin", "--file", credentialFile("p1"));
         assertExitCode(2, CapturedCliResult.execute("context", "add", "../up", "--file", credentialFile("b1")));
         Path corrupt = Files.writeString(home.resolve("corrupt.json"), "{");
-        assertError("is not a valid operator file", "context", "add", "x", "--file", corrupt.toString());
+        assertError("is not a valid operator credential file", "context", "add", "x", "--file", corrupt.toString());
         assertError("not found; see 'fabric context list'", "context", "use", "nowhere");
     }
 

@@ -10,7 +10,10 @@ import java.lang.reflect.Method;
 import org.junit.jupiter.api.Test;
 
 class CommandForwardingConnectionTest {
-    /** Defines a class without a code location, as Java 25 does for a CDS archive whose JARs were moved. */
+    /**
+     * A class loader whose classes have no code source location. Java 25 loads classes this way from a CDS archive
+     * whose JARs were moved.
+     */
     private static final class LocationlessClassLoader extends ClassLoader {
         LocationlessClassLoader() {
             super(CommandForwardingConnection.class.getClassLoader());

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 class DeprecatedCliNamesTest {
-    /** Parses a command line while loading only the subcommands that it names, as the CLI does. */
+    /** Parses a command line the way the CLI does. Only the subcommands that it names are loaded. */
     private static List<CommandLine> parse(String line) {
         String[] arguments = line.split(" ");
         return RootCommand.commandLine(arguments).parseArgs(arguments).asCommandLineList();

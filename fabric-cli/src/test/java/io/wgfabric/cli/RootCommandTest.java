@@ -119,7 +119,7 @@ class RootCommandTest {
         Files.write(file, new byte[] {1, 2, 3});
         CapturedCliResult corrupt = run("restore", file.toString(), "--backup-key", key);
         assertExitCode(1, corrupt);
-        assertTrue(corrupt.errorLine().contains("not a fabric backup file"));
+        assertTrue(corrupt.errorLine().contains("not a WireGuard Fabric backup file"));
     }
 
     @Test
@@ -349,7 +349,7 @@ class RootCommandTest {
         CapturedCliResult result = run("status", "--context", corrupt.toString());
 
         assertExitCode(1, result);
-        assertTrue(result.errorLine().contains("is not a valid operator file"));
+        assertTrue(result.errorLine().contains("is not a valid operator credential file"));
     }
 
     @Test

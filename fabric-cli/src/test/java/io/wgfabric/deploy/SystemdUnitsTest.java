@@ -19,12 +19,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 @Tag("interop")
 class SystemdUnitsTest {
-    /** The highest {@code systemd-analyze security} score allowed, in tenths (see deploy/systemd/README.md). */
+    /** The worst allowed {@code systemd-analyze security} score, multiplied by 10. See deploy/systemd/README.md. */
     private static final String MAX_EXPOSURE = "27";
 
     private static final Path WORK_DIR = Path.of("target", "systemd");
 
-    /** Writes a copy of a unit that runs the start script from the source tree, with one line replaced. */
+    /** Writes a copy of a systemd unit with one line replaced. The copy runs the start script from the source tree. */
     private static Path writeUnit(String name, String line, String replacement) throws IOException {
         String text = Files.readString(Path.of("..", "deploy", "systemd", name));
         assertTrue(text.contains("\n" + line + "\n"), name + " does not contain the line " + line);

@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** An in-process cluster for browser tests, with real managers and simulated nodes that have no tunnels. */
+/** An in-process cluster for browser tests. Its managers are real; its simulated nodes have no tunnels. */
 final class BrowserTestCluster implements AutoCloseable {
     private static final List<Prefix> POOLS =
             List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd56:98c9:868b::/64"));
@@ -76,7 +76,9 @@ final class BrowserTestCluster implements AutoCloseable {
                 true);
     }
 
-    /** A fake agent launcher that creates no interfaces; {@link SimulatedNodes} sends the manager's heartbeats. */
+    /**
+     * A fake agent launcher that creates no network interfaces. {@link SimulatedNodes} sends the manager's heartbeats.
+     */
     private final class FakeAgentLauncher implements AgentLauncher {
         @Override
         public void check(ServerSettings settings) {
@@ -130,7 +132,7 @@ final class BrowserTestCluster implements AutoCloseable {
         return view().node(new NodeName(name)).orElseThrow().id();
     }
 
-    /** Replaces the cluster's access policy with the given JSON, in which single quotes stand for double quotes. */
+    /** Replaces the cluster's access policy. The JSON may use single quotes in place of double quotes. */
     void setPolicy(String json) {
         submit(new Command.SetPolicy(Json.mapper().readValue(json.replace('\'', '"'), AccessPolicy.class)));
     }

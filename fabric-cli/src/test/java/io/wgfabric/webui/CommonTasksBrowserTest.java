@@ -30,14 +30,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Performs common operator tasks in the web UI, each starting from the overview, and counts the clicks. */
+/** Counts the clicks that common operator tasks take in the web UI. Each task starts from the overview page. */
 @Timeout(300)
 @Tag("browser")
 class CommonTasksBrowserTest {
     private static final String CLICK_COUNTER_SCRIPT =
             "() => { window.clicks = 0; addEventListener('click', (event) => window.clicks += event.isTrusted, true); }";
 
-    /** Lists the elements, among the page and its tables, that overflow horizontally. */
+    /** A script that lists the page elements that overflow horizontally. It checks the page itself and its tables. */
     private static final String OVERFLOW_SCRIPT = """
             () => [document.documentElement, ...document.querySelectorAll(".scroll")]
               .filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.ariaLabel ?? "the page").join()""";

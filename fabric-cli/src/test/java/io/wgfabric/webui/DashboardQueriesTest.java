@@ -145,7 +145,7 @@ class DashboardQueriesTest {
                 .asString("");
     }
 
-    /** Waits until every Prometheus query has returned data, while generating node activity. */
+    /** Waits until every Prometheus query has returned data. Generates node activity in the meantime. */
     private void awaitData(BrowserTestCluster fixture, Set<String> queries) throws IOException, InterruptedException {
         String token = fixture.createToken(1000);
         fixture.nodes.join("listener", token);

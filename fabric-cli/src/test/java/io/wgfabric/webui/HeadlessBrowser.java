@@ -25,11 +25,14 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A headless Chromium for Playwright, from Debian's {@code chromium-headless-shell} and {@code nodejs}. */
+/**
+ * A headless Chromium browser for Playwright tests. It uses the Debian packages {@code chromium-headless-shell} and
+ * {@code nodejs}.
+ */
 final class HeadlessBrowser implements AutoCloseable {
     private static final Path CHROMIUM = Path.of("/usr/bin/chromium-headless-shell");
     private static final Path NODE = Path.of("/usr/bin/node");
-    /** Where the Playwright driver is unpacked: one directory per process, so that parallel tests do not clash. */
+    /** The directory for the unpacked Playwright driver. Each process has its own, so parallel tests do not clash. */
     private static final Path DRIVER_DIR =
             Path.of("target", "playwright-" + ProcessHandle.current().pid());
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 class KeycloakSignInTest {
     private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(10);
 
-    /** The time that the web UI, which polls every three seconds, may take to notice that its session has ended. */
+    /** The time allowed for the web UI to notice an ended session. The UI polls every three seconds. */
     private static final Duration UI_POLL_MARGIN = Duration.ofSeconds(6);
 
     @TempDir
@@ -143,7 +143,10 @@ class KeycloakSignInTest {
         }
     }
 
-    /** Sends a request with an OIDC ID token to a manager that learned the sign-in settings only through Raft. */
+    /**
+     * Sends a request with an OIDC ID token to the second manager. That manager learned the sign-in settings only
+     * through Raft.
+     */
     private static String callSecondManager(String idToken, String method, String path) throws IOException {
         OperatorCredentialFile admin = OperatorCredentialFile.read(fabric.adminFile());
         List<String> second =

@@ -33,7 +33,10 @@ final class KeycloakTestServer implements AutoCloseable {
             {"id": "%1$s-%2$s", "username": "%2$s", "enabled": true, "email": "%2$s@example.net", "firstName": "%2$s",
              "lastName": "Example", "groups": [%3$s], "credentials": [{"type": "password", "value": "%2$s"}]}""";
 
-    /** The client described in docs/SIGN-IN.md, plus the password grant so that tests can obtain tokens directly. */
+    /**
+     * The JSON template of the Keycloak client for tests. It follows docs/SIGN-IN.md, and adds the password grant so
+     * that tests can obtain tokens directly.
+     */
     private static final String CLIENT_TEMPLATE = """
             {"clientId": "%s", "publicClient": true, "redirectUris": ["https://127.0.0.1:%d/ui/"], "directAccessGrantsEnabled": true,
              "attributes": {"oauth2.device.authorization.grant.enabled": "true", "oauth2.device.polling.interval": "1"},

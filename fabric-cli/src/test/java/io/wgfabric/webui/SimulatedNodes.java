@@ -25,15 +25,15 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Simulated nodes without WireGuard interfaces, which join normally and report tunnels as the test dictates. */
+/** Simulates nodes without WireGuard interfaces. They join normally and report whatever tunnel status the test sets. */
 final class SimulatedNodes implements AutoCloseable {
     private static final String BACKEND = "kernel 6.1";
     private static final long MEGABYTE = 1_000_000;
 
-    /** A handshake age that marks a session as expired. */
+    /** The handshake age to report for an expired WireGuard session. */
     private static final long EXPIRED_SESSION_SECONDS = 400;
 
-    /** Supplies the tunnel status that one node reports about another, or null to report nothing. */
+    /** Supplies the tunnel status that a simulated node reports for a peer. Null means no report. */
     interface PairReporter {
         @Nullable TunnelReport report(String name, String other, NodeId otherId);
     }

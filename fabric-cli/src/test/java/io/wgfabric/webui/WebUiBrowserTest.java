@@ -295,7 +295,7 @@ class WebUiBrowserTest {
         assertTrue(fabric.view().node(new NodeName("web-2")).isPresent());
     }
 
-    /** Uses a real manager, but stubs the responses that list 1,000 nodes and their tunnels. */
+    /** Tests that the web UI fetches only the selected node's tunnels in a large mesh. Uses 1,000 stub nodes. */
     @Test
     void largeMeshFetchesOnlySelectedNodesPairs() {
         Page page = signInAsAdmin();

@@ -16,7 +16,10 @@ public final class AuditVerifier {
     private @Nullable AuditEntry first;
     private @Nullable AuditEntry last;
 
-    /** Verifies the next entry and returns an error message, or null if it is valid. Do not call after an error. */
+    /**
+     * Verifies the next audit log entry. Returns an error message, or null if the entry is valid. Do not call after an
+     * error.
+     */
     public @Nullable String check(Bytes previousHash, AuditEntry entry) {
         AuditEntry previous = last;
         if (previous != null && entry.number() != previous.number() + 1) {
@@ -27,7 +30,7 @@ public final class AuditVerifier {
                     + ": one of them was modified";
         }
         if (entry.number() == 1 && !previousHash.equals(AuditLogHashChain.INITIAL_HASH)) {
-            return "entry 1 does not start from the initial hash of the audit log";
+            return "entry 1 has the wrong previous hash: the first entry must use the fixed initial hash";
         }
         if (!AuditLogHashChain.verify(previousHash, entry)) {
             return "entry " + entry.number() + " was modified: its hash does not match its contents";

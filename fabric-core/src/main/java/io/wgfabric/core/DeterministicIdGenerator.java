@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Derives the ID of a new node or token from the request ID, so that a retry gets the same ID. A retry through another
- * manager thus produces the same command and gets the original outcome.
+ * Derives the ID of a new node or token from the request ID. A retry thus gets the same ID. Even through another
+ * manager, it produces the same command and gets the original outcome.
  */
 final class DeterministicIdGenerator {
     private DeterministicIdGenerator() {}

@@ -2,9 +2,9 @@ package io.wgfabric.core;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
@@ -55,8 +55,8 @@ import org.bouncycastle.math.ec.rfc7748.X25519;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds devices (WireGuard clients without an agent), configures their gateways and gives the gateways their keys.
- * Rejected requests fail with {@link RejectedException}. Thread-safe.
+ * Registers agentless WireGuard clients (devices). It also configures the gateway nodes that they connect to, and
+ * delivers keys to those gateways. Rejected requests fail with {@link CommandRejectedException}. Thread-safe.
  */
 public final class DeviceRegistrationService {
     private final ReplicatedFabric fabric;
@@ -78,22 +78,25 @@ public final class DeviceRegistrationService {
         this.sealingKey = sealingKey;
     }
 
-    /** Adds a device on behalf of an operator. A retry with the same request ID and key returns the same device. */
+    /**
+     * Adds an agentless WireGuard client (device) for an authenticated API caller. A retry with the same request ID and
+     * key returns the same device.
+     */
     public CompletionStage<DeviceConfig> add(Actor actor, RequestId request, AddDeviceRequest spec, PublicKey key) {
         return ensureGateways(Boolean.TRUE.equals(spec.exit()))
                 .thenCompose(view -> admit(view, actor, request, null, spec, key));
     }
 
     /**
-     * Adds a device that presents a join token. Rejections are counted rather than written to the Raft log, because any
-     * client can cause them.
+     * Adds a plain WireGuard client to the cluster using a join token. Rejections are counted rather than written to
+     * the Raft log, because any client can cause them.
      */
     public CompletionStage<DeviceConfig> join(
             DeviceJoinRequest join, RequestId request, PublicKey key, String remoteAddress) {
         JoinTokenCodec.Verification verification = keyring.tokens().verify(join.token());
         if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
             rejections.record("join", invalid.rejection().reason(), remoteAddress);
-            return CompletableFuture.failedStage(new RejectedException(invalid.rejection()));
+            return CompletableFuture.failedStage(new CommandRejectedException(invalid.rejection()));
         }
         TokenId token =
                 ((JoinTokenCodec.Verification.Valid) verification).token().id();
@@ -101,7 +104,12 @@ public final class DeviceRegistrationService {
         return fabric.freshView().thenCompose(view -> admit(view, actor, request, token, join.device(), key));
     }
 
-    /** Makes the managers the gateways for devices (as exit nodes, if {@code exit}) unless gateways were ever set. */
+    /**
+     * Configures the managers as the default gateways for agentless clients. Does nothing if gateways have been
+     * configured before.
+     *
+     * @param exit whether to require that they are exit nodes
+     */
     public CompletionStage<FabricView> ensureGateways(boolean exit) {
         return fabric.freshView().thenCompose(view -> {
             if (gatewaySettings(view) != null) {
@@ -157,7 +165,7 @@ public final class DeviceRegistrationService {
                 .thenCompose(dryRun -> {
                     if (token != null && dryRun instanceof Outcome.Rejected rejected) {
                         rejections.record("join", rejected.rejection().reason(), actor.from());
-                        throw new RejectedException(rejected.rejection());
+                        throw new CommandRejectedException(rejected.rejection());
                     }
                     requireExitNodes(exit, gateways(view));
                     return fabric.submitOnce(actor, derivedRequestId, latest -> command);
@@ -197,7 +205,10 @@ public final class DeviceRegistrationService {
                 allowedIps);
     }
 
-    /** Returns other nodes' subnets, except those with a gateway's endpoint, which would cause a routing loop. */
+    /**
+     * Returns the subnets that a WireGuard client should route through its tunnel. Its own subnets are excluded, as are
+     * those that contain a gateway's endpoint, which would cause a routing loop.
+     */
     private static Stream<Prefix> remoteSubnets(FabricView view, Node device) {
         List<Prefix> excluded = new ArrayList<>(device.routing().approved());
         gateways(view)
@@ -208,12 +219,17 @@ public final class DeviceRegistrationService {
                 .filter(subnet -> subnet.length() > 0 && excluded.stream().noneMatch(subnet::overlaps));
     }
 
-    /** Changes the gateways through which devices connect. A retry with the same request ID makes no second key. */
+    /**
+     * Sets the gateway nodes for agentless WireGuard clients (devices). A retry with the same request ID makes no
+     * second key.
+     */
     public CompletionStage<GatewayList> setGateways(Actor actor, RequestId request, SetGatewaysRequest spec) {
         return updateGateways(actor, request, spec, view -> setGatewaysCommand(view, spec));
     }
 
-    /** Imports the peers of an existing WireGuard server as devices, skipping those that are already devices. */
+    /**
+     * Imports the peers of an existing WireGuard server as agentless clients. Skips peers that are already imported.
+     */
     public CompletionStage<GatewayList> importServer(Actor actor, RequestId request, DeviceImportRequest server) {
         return updateGateways(actor, request, server, view -> {
             List<Node> nodes = selectGateways(view, server.gateways());
@@ -305,8 +321,8 @@ public final class DeviceRegistrationService {
                         .flatMap(node -> node.endpoints().addresses().stream())
                         .findFirst()
                         .map(Address::toString))
-                .orElseThrow(() -> invalid(
-                        "no gateway is available for devices; choose a hub with 'fabric device gateways NODE'"));
+                .orElseThrow(() -> invalid("no gateway accepts devices (agentless WireGuard clients);"
+                        + " make a hub node a gateway with 'fabric device gateways NODE'"));
         int currentPort = current == null ? GatewaySettings.DEFAULT_PORT : current.port();
         return new GatewaySettings(key, host, Objects.requireNonNullElse(spec.port(), currentPort), addresses);
     }
@@ -316,7 +332,8 @@ public final class DeviceRegistrationService {
     }
 
     /**
-     * Returns a gateway's private key and device PSKs, or empty if the node is not a gateway.
+     * Returns the WireGuard keys that a gateway node needs. These are its private key and the PSKs of the agentless
+     * clients. Empty if the node is not a gateway.
      *
      * @throws io.wgfabric.core.crypto.CryptoException if this manager cannot currently unseal the cluster's secrets
      */
@@ -362,7 +379,7 @@ public final class DeviceRegistrationService {
         return new SecretCipher(sealingKey.apply(view).toArray());
     }
 
-    private static RejectedException invalid(String message) {
-        return new RejectedException(new Rejection(Rejection.Reason.INVALID, message));
+    private static CommandRejectedException invalid(String message) {
+        return new CommandRejectedException(new Rejection(Rejection.Reason.INVALID, message));
     }
 }

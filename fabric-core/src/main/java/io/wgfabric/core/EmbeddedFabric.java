@@ -31,8 +31,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The entry point for embedding a fabric in an application: join tokens, addresses, membership, netmaps and the audit
- * log, without HTTP or root privileges. Thread-safe.
+ * The entry point for managing a cluster from within an application, without HTTP or root privileges. It provides join
+ * tokens, addresses, membership, netmaps and the audit log. Thread-safe.
  */
 public final class EmbeddedFabric implements AutoCloseable {
     private static final long RETRY_NANOS = 50_000_000;
@@ -44,7 +44,7 @@ public final class EmbeddedFabric implements AutoCloseable {
     private final TokenIssuer tokens;
     private final NodeJoinService admission;
 
-    /** Assembles a fabric from a manager's components. Applications use the manager or {@link #inMemory} instead. */
+    /** Creates an instance from a manager's components. Applications use the manager or {@link #inMemory} instead. */
     public EmbeddedFabric(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
@@ -70,23 +70,23 @@ public final class EmbeddedFabric implements AutoCloseable {
         return new EmbeddedFabric(fabric, keyring, netmaps, rejections, admission);
     }
 
-    /** Creates an in-memory fabric whose state is lost when the process exits. */
+    /** Creates an in-memory cluster whose state is lost when the process exits. */
     public static EmbeddedFabric inMemory(List<Prefix> pools) {
         return inMemory(pools, InstantSource.system());
     }
 
-    /** Creates an in-memory fabric that uses the given clock, such as a fake clock in a test. */
+    /** Creates an in-memory cluster that uses the given clock, such as a fake clock in a test. */
     public static EmbeddedFabric inMemory(List<Prefix> pools, InstantSource clock) {
         return open(new InMemoryReplicatedLog(), pools, Bytes.of(SecretCipher.generateKey()), clock);
     }
 
     /**
-     * Opens the fabric stored in a caller-supplied log, bootstrapping a cluster if there is none. Blocks until the
+     * Opens the cluster state stored in the given Raft log. Bootstraps a new cluster if none exists. Blocks until the
      * bootstrap commits or the existing state has been replicated from other members.
      *
      * @param pools the address pools of a new cluster; ignored if one exists
      * @param sealingKey the 32-byte key that encrypts the cluster's secrets; store it separately from the log
-     * @throws io.wgfabric.api.RejectedException if the pools are invalid
+     * @throws io.wgfabric.api.CommandRejectedException if the pools are invalid
      * @throws io.wgfabric.core.crypto.CryptoException if the sealing key does not match the existing cluster
      * @throws ReplicatedLogException if no quorum responds within {@link ReplicatedFabric#TIMEOUT}
      */
@@ -103,7 +103,10 @@ public final class EmbeddedFabric implements AutoCloseable {
         }
     }
 
-    /** Asks a quorum whether no cluster exists yet. Retries, because a member that just started needs to connect. */
+    /**
+     * Returns whether the cluster still needs to be created. A quorum must confirm that it does not exist. Retries
+     * while members connect.
+     */
     private static boolean needsBootstrap(Fabric fabric) {
         long deadline = System.nanoTime() + ReplicatedFabric.TIMEOUT.toNanos();
         while (fabric.view().cluster().isEmpty()) {
@@ -196,8 +199,8 @@ public final class EmbeddedFabric implements AutoCloseable {
     }
 
     /**
-     * Returns the counters of requests that were rejected before they became commands.
-     * {@link RejectedRequestAggregator#flush} writes them to the audit log.
+     * Returns the counters of rejected requests. They cover requests that never became commands. {@link
+     * RejectedRequestAggregator#flush} writes them to the audit log.
      */
     public RejectedRequestAggregator rejections() {
         return rejections;

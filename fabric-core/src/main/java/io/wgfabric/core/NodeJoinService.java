@@ -1,9 +1,9 @@
 package io.wgfabric.core;
 
 import io.wgfabric.api.Command.RemoveNode;
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
@@ -48,13 +48,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admits nodes to the cluster: verifies the join token, commits the join as one command, issues the node's certificate
- * and signs its netmap. Thread-safe.
+ * Admits nodes to the cluster. It verifies the join token, commits the join as one command, issues the node's
+ * certificate and signs its netmap. Thread-safe.
  */
 public final class NodeJoinService {
     private static final Logger LOGGER = System.getLogger(NodeJoinService.class.getName());
 
-    /** How often a join checks whether the node that it replaces has gone offline. */
+    /** The polling interval while waiting for a replaced node to go offline. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     private static final Duration REPLACEMENT_TIMEOUT = NodePresenceTracker.OFFLINE_AFTER.plusSeconds(2);
@@ -85,8 +85,8 @@ public final class NodeJoinService {
     }
 
     /**
-     * Admits a node asynchronously; the cryptography runs on the fabric's worker threads. If the join is rejected, the
-     * stage fails with {@link RejectedException}, nothing changes and no token use is consumed.
+     * Admits a node asynchronously; the cryptography runs on worker threads. If the join is rejected, the stage fails
+     * with {@link CommandRejectedException}, nothing changes and no token use is consumed.
      *
      * @param remoteAddress the client's network address, for the audit log
      */
@@ -99,7 +99,7 @@ public final class NodeJoinService {
         JoinTokenCodec.Verification verification = keyring.tokens().verify(request.token());
         if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
             rejections.record("join", invalid.rejection().reason(), remoteAddress);
-            return CompletableFuture.failedFuture(new RejectedException(invalid.rejection()));
+            return CompletableFuture.failedFuture(new CommandRejectedException(invalid.rejection()));
         }
         JoinToken token = ((JoinTokenCodec.Verification.Valid) verification).token();
         PublicKey tlsKey;
@@ -134,7 +134,7 @@ public final class NodeJoinService {
                         .isPresent();
     }
 
-    /** Logs failures at debug level because any client can cause them at will. */
+    /** Logs the result of a join. Failures are logged at debug level, because any client can cause them. */
     private static void logResult(
             Actor actor, RequestId requestId, @Nullable JoinResponse response, @Nullable Throwable failure) {
         if (response != null) {
@@ -142,14 +142,14 @@ public final class NodeJoinService {
             String message = "Node {0} ({1}) joined from {2}, request {3}";
             LOGGER.log(Level.INFO, message, node.name(), node.id(), actor.from(), requestId);
         } else {
-            LOGGER.log(Level.DEBUG, "Join from {0} failed: {1}, request {2}", actor.from(), failure, requestId);
+            LOGGER.log(Level.DEBUG, "Join request {2} from {0} failed: {1}", actor.from(), failure, requestId);
         }
     }
 
     /**
-     * Removes the ephemeral node that the joining node replaces, such as a killed container that restarts with the same
-     * token and name. Waits until the old node is offline, so that a token holder cannot evict live nodes that used the
-     * same token.
+     * Removes the old ephemeral node that a joining node replaces. An example is a killed container that restarts with
+     * the same token and name. Waits until the old node is offline, so that a token holder cannot evict live nodes that
+     * used the same token.
      */
     private CompletionStage<Void> removePredecessor(JoinNode command, Instant deadline) {
         Node predecessor = Optional.ofNullable(command.name())
@@ -182,7 +182,7 @@ public final class NodeJoinService {
         return fabric.dryRun(actor, requestId, command).thenCompose(dryRun -> {
             if (dryRun instanceof Outcome.Rejected rejected) {
                 rejections.record("join", rejected.rejection().reason(), actor.from());
-                throw new RejectedException(rejected.rejection());
+                throw new CommandRejectedException(rejected.rejection());
             }
             return commit(actor, requestId, command, tlsKey);
         });
@@ -211,12 +211,12 @@ public final class NodeJoinService {
     private CompletionStage<JoinResponse> rejectInvalid(CryptoException e, String remoteAddress) {
         rejections.record("join", Reason.INVALID, remoteAddress);
         return CompletableFuture.failedFuture(
-                new RejectedException(new Rejection(Reason.INVALID, String.valueOf(e.getMessage()))));
+                new CommandRejectedException(new Rejection(Reason.INVALID, String.valueOf(e.getMessage()))));
     }
 
     /**
-     * Returns the request ID under which a join is recorded. Hashing keeps the client's ID out of the audit log and
-     * binds it to the TLS key, so a retry with another key is a request for a different node.
+     * Derives a join's request ID by hashing the client's request ID and TLS key. This keeps the client's ID out of the
+     * audit log. A retry with another key is a request for a different node.
      */
     public static RequestId deriveRequestId(RequestId clientRequestId, PublicKey tlsKey) {
         Bytes hash =
@@ -227,7 +227,7 @@ public final class NodeJoinService {
     private JoinResponse buildResponse(FabricView view, NodeId id, Revision minRevision, Bytes certificate) {
         Node node = view.node(id)
                 .filter(member -> !member.isQuarantined())
-                .orElseThrow(() -> new RejectedException(new Rejection(
+                .orElseThrow(() -> new CommandRejectedException(new Rejection(
                         Reason.NODE_UNKNOWN,
                         "this node was removed or quarantined after it joined; contact the cluster operator")));
         SignedNetmap netmap = node.isPending()

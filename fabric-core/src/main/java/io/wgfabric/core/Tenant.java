@@ -37,7 +37,10 @@ public final class Tenant {
         tag = TenantHandler.TAG_PREFIX + name;
     }
 
-    /** Returns the tag on this tenant's tokens and nodes, {@code tenant:NAME}, for use in custom ACL rules. */
+    /**
+     * Returns this tenant's tag, {@code tenant:NAME}. The tenant's tokens and nodes carry it, and custom ACL rules can
+     * refer to it.
+     */
     public String tag() {
         return tag;
     }
@@ -52,8 +55,9 @@ public final class Tenant {
         List<String> tags = Objects.requireNonNullElse(spec.tags(), List.of());
         if (!spec.role().equals(Role.PEER.text())
                 || tags.stream().anyMatch(t -> t.startsWith(TenantHandler.TAG_PREFIX))) {
-            throw new IllegalArgumentException("a join token for a tenant must have the role 'peer' and must"
-                    + " not set the tenant tag, which is added automatically");
+            throw new IllegalArgumentException("a tenant's join token must have the role 'peer'"
+                    + " and no tag starting with '" + TenantHandler.TAG_PREFIX + "';"
+                    + " the tenant's own tag is added automatically");
         }
         return fabric.freshView()
                 .thenCompose(view -> TenantHandler.hasTenant(view.cluster().orElseThrow(), tag)

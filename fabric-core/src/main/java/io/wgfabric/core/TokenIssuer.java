@@ -1,9 +1,9 @@
 package io.wgfabric.core;
 
 import io.wgfabric.api.Cluster;
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
@@ -44,13 +44,13 @@ public final class TokenIssuer {
         this.keyring = keyring;
     }
 
-    /** Issues a join token. The stage fails with {@link RejectedException} if the request is rejected. */
+    /** Issues a join token. The stage fails with {@link CommandRejectedException} if the request is rejected. */
     public CompletionStage<IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
         TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), request);
         CreateToken command;
         try {
             command = toCommand(id, spec);
-        } catch (RejectedException e) {
+        } catch (CommandRejectedException e) {
             return CompletableFuture.failedStage(e);
         }
         return fabric.submit(actor, request, command)
@@ -116,7 +116,7 @@ public final class TokenIssuer {
         return Duration.ofSeconds(seconds);
     }
 
-    private static RejectedException invalid(String message) {
-        return new RejectedException(new Rejection(Rejection.Reason.INVALID, message));
+    private static CommandRejectedException invalid(String message) {
+        return new CommandRejectedException(new Rejection(Rejection.Reason.INVALID, message));
     }
 }

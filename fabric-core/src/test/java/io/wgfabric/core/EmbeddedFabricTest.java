@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Limits;
@@ -23,7 +23,7 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Certificates;
@@ -89,7 +89,7 @@ class EmbeddedFabricTest {
                 token,
                 Role.PEER,
                 new NodeName(name),
-                new NodeKeys(randomKey(), randomKey()),
+                new NodePublicKeys(randomKey(), randomKey()),
                 new NodeEndpoints(List.of(), 51820, 51821),
                 null,
                 Certificates.createCsr(KeyPairs.generateP256()));
@@ -129,7 +129,7 @@ class EmbeddedFabricTest {
         JoinRequest bad = new JoinRequest(
                 good.request(), good.token(), good.role(), good.name(), good.keys(), good.endpoints(), null, csr);
         CompletionException thrown = assertThrows(CompletionException.class, () -> join(bad));
-        RejectedException rejected = assertInstanceOf(RejectedException.class, thrown.getCause());
+        CommandRejectedException rejected = assertInstanceOf(CommandRejectedException.class, thrown.getCause());
         assertEquals(Reason.INVALID, rejected.rejection().reason());
         assertEquals(0, view().token(token.token().id()).orElseThrow().used());
     }
@@ -203,7 +203,7 @@ class EmbeddedFabricTest {
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
 
-    /** A tunnel to an offline node cannot switch to the new key, so it must not block a key rotation. */
+    /** Tests that an offline node does not block a key rotation. Its tunnels cannot switch to the new key. */
     @Test
     void rotationIgnoresTunnelsToSilentNode() {
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
@@ -225,7 +225,10 @@ class EmbeddedFabricTest {
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
 
-    /** A malicious node that never confirms new keys must not delay every phase of every key rotation. */
+    /**
+     * Tests that key rotation waits only once for a lagging node. A malicious node that never confirms new keys must
+     * not delay every phase of every rotation.
+     */
     @Test
     void rotationWaitsOnlyOnceForStraggler() {
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
@@ -327,7 +330,10 @@ class EmbeddedFabricTest {
                 .orThrow();
     }
 
-    /** Hashing a large cluster state at every revision would let status requests keep a manager busy. */
+    /**
+     * Tests that a large cluster state is hashed only every 1,000 revisions. Hashing at every revision would let status
+     * requests keep a manager busy.
+     */
     @Test
     void largeStateIsDigestedEveryThousandRevisions() {
         try (ReplicatedFabric replicated = ReplicatedFabric.open(new InMemoryReplicatedLog(), InstantSource.system())) {

@@ -36,7 +36,7 @@ import org.jgroups.raft.StateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link ReplicatedLog} that the managers replicate with Raft and that is also usable through JGroups.
+ * A Raft-based implementation of {@link ReplicatedLog}. It is also usable through JGroups.
  *
  * <p>Start the first member with {@link Builder#bootstrap()}. Every other member starts as an empty learner: it
  * receives the log and snapshots from the leader, and {@link #addVoter} promotes it. On later starts a member recovers
@@ -65,8 +65,8 @@ public final class JGroupsLog implements ReplicatedLog {
     }
 
     /**
-     * Starts the log with the jgroups-raft state machine that was passed to {@code new RaftHandle(channel(), machine)}.
-     * Call this instead of connecting the channel.
+     * Starts the log with a jgroups-raft state machine. It uses the one passed to {@code new RaftHandle(channel(),
+     * machine)}. Call this instead of connecting the channel.
      */
     public void start() {
         StateMachine stateMachine = Objects.requireNonNull(node.raft().stateMachine(), "the state machine is not set");
@@ -143,7 +143,7 @@ public final class JGroupsLog implements ReplicatedLog {
     }
 
     /**
-     * Returns this member as a jgroups-raft {@code RAFT} protocol. Methods such as {@code setAsync}, {@code addServer}
+     * Returns a jgroups-raft {@code RAFT} object for this member. Methods such as {@code setAsync}, {@code addServer}
      * and {@code leader()} work on any member. The protocol's own log settings, such as {@code logDir}, are ignored.
      */
     public RAFT raft() {
@@ -191,9 +191,9 @@ public final class JGroupsLog implements ReplicatedLog {
         }
 
         /**
-         * Sets the cluster epoch, a number that each disaster recovery increments; the default is 1. Members in
-         * different epochs never connect, which fences off members that a recovery left behind. The data directory is
-         * tied to the cluster name and member ID, not to the epoch.
+         * Sets the cluster's disaster recovery counter (epoch). It is 1 by default, and each recovery increments it.
+         * Members in different epochs never connect, which fences off members that a recovery left behind. The data
+         * directory is tied to the cluster name and member ID, not to the epoch.
          */
         public Builder epoch(long value) {
             if (value < 1) {
@@ -224,7 +224,10 @@ public final class JGroupsLog implements ReplicatedLog {
             return this;
         }
 
-        /** Sets the address that other members connect to, if it differs from the bind address (NAT, containers). */
+        /**
+         * Sets the address that other members connect to. Needed only if it differs from the bind address, as with NAT
+         * or containers.
+         */
         public Builder advertise(InetSocketAddress address) {
             advertised = address;
             return this;
@@ -243,7 +246,7 @@ public final class JGroupsLog implements ReplicatedLog {
         }
 
         /**
-         * Enables mutual TLS 1.3; the context's trust manager decides which certificates are trusted. A member may only
+         * Enables mutual TLS 1.3. The context's trust manager decides which certificates are trusted. A member may only
          * use the ID in its certificate: the node of its {@link NodeIdentity} or, if it has none, the subject's common
          * name.
          */
@@ -253,8 +256,7 @@ public final class JGroupsLog implements ReplicatedLog {
         }
 
         /**
-         * Enables mutual TLS 1.3 like {@link #tls(SSLContext)}, with a custom mapping from certificates to member IDs
-         * that may change over time.
+         * Enables mutual TLS 1.3 with a custom mapping from certificates to member IDs.
          *
          * @param extractor maps a certificate chain (leaf first) to the member that it currently identifies. Called ten
          *     times per second for each connection, so it must be fast; if it returns empty, the connection is closed.
@@ -331,8 +333,9 @@ public final class JGroupsLog implements ReplicatedLog {
         }
 
         /**
-         * Takes a snapshot after this many applied entries or bytes, or up to 25% earlier so that members do not all
-         * snapshot at once. The defaults are 20,000 entries, 32 MiB and 2,000 retained entries.
+         * Sets the thresholds for taking a snapshot. They count applied entries and bytes. A member may take a snapshot
+         * up to 25% earlier, so that not all take one at once. The defaults are 20,000 entries, 32 MiB and 2,000
+         * retained entries.
          *
          * @param retained the number of entries before the snapshot to keep in the log, so that a slightly lagging
          *     member needs no snapshot

@@ -12,8 +12,8 @@ import java.nio.file.Path;
 import java.util.SortedSet;
 
 /**
- * Offline access to the Raft log of a stopped member, for inspection and for recovery after a permanent loss of quorum.
- * Not thread-safe; locks the directory until closed.
+ * Provides access to the Raft log of a stopped member. Used for inspection, and for recovery after a permanent loss of
+ * quorum. Not thread-safe; locks the directory until closed.
  */
 public final class OfflineRaftLog implements Closeable {
     private final WriteAheadLog wal;
@@ -61,8 +61,8 @@ public final class OfflineRaftLog implements Closeable {
     }
 
     /**
-     * Durably makes this member the only voter, keeping its entire log. Safe only if the other members cannot return,
-     * or in a new epoch, in which they cannot connect to this one. Idempotent.
+     * Makes this Raft member the only voter. The change is durable and keeps the entire log. Safe only if the other
+     * members cannot return, or in a new epoch, in which they cannot connect to this one. Idempotent.
      */
     public void forceSingleVoter() throws IOException {
         wal.forceSingleVoter(self);

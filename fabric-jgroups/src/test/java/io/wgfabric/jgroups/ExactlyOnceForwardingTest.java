@@ -46,7 +46,7 @@ class ExactlyOnceForwardingTest {
 
     @Test
     void retryAfterLeaderCrashReturnsOriginalOutcome(@TempDir Path directory) throws Exception {
-        LoopbackMembers members = LoopbackMembers.allocate("once");
+        LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("once");
         try (RaftMemberProcess a = members.startProcess("a", directory);
                 ReplicatedFabric b = ReplicatedFabric.open(members.newLog("b", directory), InstantSource.system());
                 ReplicatedFabric c = ReplicatedFabric.open(members.newLog("c", directory), InstantSource.system())) {
@@ -86,7 +86,7 @@ class ExactlyOnceForwardingTest {
         }
     }
 
-    /** Returns a request's result, or null if it failed; a failure must be of the "outcome unknown" kind. */
+    /** Waits for a request's result. Returns null if the outcome is unknown, and fails on any other error. */
     private static @Nullable Outcome outcome(CompletableFuture<Outcome> future) throws Exception {
         try {
             return future.get(15, TimeUnit.SECONDS);

@@ -299,7 +299,8 @@ class JGroupsLogTest {
         awaitUntil(() -> changes.get() > 0 && a.connected().equals(Set.of("a", "b")));
 
         Path inUse = directory.resolve("a");
-        JGroupsLog second = LoopbackMembers.builder(cluster.name(), "a", TestPorts.allocate(), inUse, List.of())
+        JGroupsLog second = LoopbackRaftClusterConfig.builder(
+                        cluster.name(), "a", TestPorts.allocate(), inUse, List.of())
                 .build();
         ReplicatedLogException rejection =
                 assertThrows(ReplicatedLogException.class, () -> second.start(new RecordingReplica()));

@@ -31,10 +31,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the jgroups-raft {@code RaftHandle} API on our protocol, using a typical counter state machine. */
+/**
+ * Tests that this project's Raft works with the jgroups-raft {@code RaftHandle} API. Uses a typical counter state
+ * machine.
+ */
 class JGroupsRaftCompatibilityTest {
 
-    /** Named counters. A name increments and returns that counter, {@code !} throws, and {@code ?} returns null. */
+    /**
+     * A state machine that stores counters by name. A name as a command increments and returns that counter, {@code !}
+     * throws, and {@code ?} returns null.
+     */
     private static final class CounterStateMachine implements StateMachine {
         private final TreeMap<String, Integer> values = new TreeMap<>();
         private int restoreCount;
@@ -87,7 +93,7 @@ class JGroupsRaftCompatibilityTest {
         }
     }
 
-    private final LoopbackMembers members = LoopbackMembers.allocate("handle");
+    private final LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("handle");
     private final List<JGroupsLog> openLogs = new ArrayList<>();
 
     private TestMember prepare(Path directory, String id) {

@@ -26,7 +26,7 @@ class LeaderFailoverTest {
 
     @Test
     void leaderCrashLosesNoAcknowledgedWrites(@TempDir Path directory) throws Exception {
-        LoopbackMembers members = LoopbackMembers.allocate("killed");
+        LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("killed");
         try (RaftMemberProcess a = members.startProcess("a", directory);
                 RaftMemberProcess b = members.startProcess("b", directory);
                 JGroupsLog log = members.newLog("c", directory)) {
@@ -57,7 +57,7 @@ class LeaderFailoverTest {
 
     @Test
     void pausedLeaderIsReplacedAndRejoinsWithoutDisruption(@TempDir Path directory) throws Exception {
-        LoopbackMembers members = LoopbackMembers.allocate("paused");
+        LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("paused");
         try (RaftMemberProcess a = members.startProcess("a", directory);
                 JGroupsLog b = members.newLog("b", directory);
                 JGroupsLog c = members.newLog("c", directory)) {

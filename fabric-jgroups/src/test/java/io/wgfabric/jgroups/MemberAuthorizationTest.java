@@ -45,7 +45,7 @@ class MemberAuthorizationTest {
         }
     }
 
-    /** The connection is closed before the TLS handshake, so it does not count toward the pending limit. */
+    /** Tests that a connection from a disallowed address is closed before the TLS handshake starts. */
     @Test
     void rejectsDisallowedSourceAddressImmediately(@TempDir Path directory) throws Exception {
         try (RaftTestCluster cluster = new RaftTestCluster(directory)) {

@@ -73,7 +73,10 @@ class MutualTlsTest {
         }
     }
 
-    /** Keeps opening idle connections, so that they always exceed the limit on pending handshakes. */
+    /**
+     * Tests that a flood of idle connections does not block a restarted member. The test keeps opening connections, so
+     * that they always exceed the limit on pending handshakes.
+     */
     @Test
     void idleConnectionFloodDoesNotBlockRestartedMember(@TempDir Path directory) throws Exception {
         List<Socket> silent = new ArrayList<>();

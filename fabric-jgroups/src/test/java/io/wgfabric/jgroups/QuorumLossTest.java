@@ -27,7 +27,7 @@ class QuorumLossTest {
 
     @Test
     void isolatedLeaderFailsRequestsPromptlyAndRecovers(@TempDir Path directory) throws Exception {
-        LoopbackMembers members = LoopbackMembers.allocate("majority");
+        LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("majority");
         try (RaftMemberProcess b = members.startProcess("b", directory);
                 RaftMemberProcess c = members.startProcess("c", directory);
                 JGroupsLog a = members.newLog("a", directory)) {

@@ -73,7 +73,8 @@ public final class RaftMemberProcess implements AutoCloseable {
             addresses.add(new InetSocketAddress(loopback, Integer.parseInt(args[i])));
         }
         InetSocketAddress bind = new InetSocketAddress(loopback, Integer.parseInt(args[2]));
-        JGroupsLog.Builder builder = LoopbackMembers.builder(args[0], args[1], bind, Path.of(args[3]), addresses);
+        JGroupsLog.Builder builder =
+                LoopbackRaftClusterConfig.builder(args[0], args[1], bind, Path.of(args[3]), addresses);
         if (Boolean.parseBoolean(args[4])) {
             builder.bootstrap();
         }

@@ -27,11 +27,10 @@ import java.util.function.UnaryOperator;
 final class RaftTestCluster implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** The maximum wait for a JGroups membership view, which can lag far behind the Raft log on a busy machine. */
+    /** The maximum wait for a JGroups membership view. On a busy machine, views can lag far behind the Raft log. */
     static final Duration VIEW_TIMEOUT = Duration.ofMinutes(1);
 
     record TestMember(String id, JGroupsLog log, RecordingReplica replica) {
-        /** Waits until this member knows a leader, which can take a while after it starts on a busy machine. */
         private void awaitLeader() {
             if (log.status().leader() == null) {
                 awaitUntil(() -> log.status().leader() != null);
@@ -105,7 +104,8 @@ final class RaftTestCluster implements AutoCloseable {
         if (!addresses.contains(address)) {
             addresses.add(address);
         }
-        JGroupsLog.Builder builder = LoopbackMembers.builder(name, id, address, directory.resolve(id), addresses);
+        JGroupsLog.Builder builder =
+                LoopbackRaftClusterConfig.builder(name, id, address, directory.resolve(id), addresses);
         JGroupsLog log = customizer.apply(builder).build();
         RecordingReplica replica = new RecordingReplica();
         log.start(replica);
@@ -125,7 +125,7 @@ final class RaftTestCluster implements AutoCloseable {
         return node;
     }
 
-    /** Bootstraps the first member, adds the others as voters and returns the first. */
+    /** Starts a Raft cluster with the given voters. The first member bootstraps it and is returned. */
     TestMember startVoters(String... ids) throws Exception {
         TestMember first = bootstrap(ids[0]);
         for (int i = 1; i < ids.length; i++) {

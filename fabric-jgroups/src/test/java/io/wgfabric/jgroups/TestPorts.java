@@ -23,8 +23,8 @@ public final class TestPorts {
     private TestPorts() {}
 
     /**
-     * Returns a loopback address with a free TCP port that has not been returned before. The port is below the
-     * ephemeral range, so no outbound connection can take it before the member binds it.
+     * Returns a loopback address with a free TCP port. No port is returned twice. The port is below the ephemeral
+     * range, so no outbound connection can take it before the member binds it.
      */
     public static InetSocketAddress allocate() {
         InetAddress loopback = InetAddress.getLoopbackAddress();

@@ -1,10 +1,10 @@
 package io.wgfabric.manager;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * The protocol with which a manager that has no data finds an existing cluster and obtains a join token.
+ * Lets a new manager find an existing cluster. A manager without data uses this protocol to obtain a join token.
  *
  * <p>The two ends share no trusted CA yet, so TLS authenticates nothing here. Instead, messages are encrypted with the
  * members' shared secret, and each response is bound to its request. At worst, a replayed request creates a token that
@@ -60,7 +60,7 @@ final class ClusterDiscovery {
     private static final int READ_TIMEOUT_MILLIS = 5_000;
 
     /**
-     * A request from a manager without data that asks another member for a join token.
+     * A new manager's request for a join token. A manager sends it to another if its own data directory is empty.
      *
      * @param api {@code HOST:PORT} of the requester
      * @param replaces the manager whose data directory the requester has lost, as named by an earlier response
@@ -69,8 +69,7 @@ final class ClusterDiscovery {
             String nonce, String name, String api, @Nullable NodeId replaces) {}
 
     /**
-     * The reply to a cluster discovery request: a member list, a join token or a manager to replace. Exactly one
-     * component is set.
+     * A manager's reply to another manager that is looking for a cluster to join. Exactly one component is set.
      *
      * @param members the member list of a responder that has no cluster
      * @param token a join token for the responder's cluster
@@ -94,7 +93,7 @@ final class ClusterDiscovery {
                 .derive("discovery");
     }
 
-    /** Asks another manager for a join token, blocking for at most a few seconds. */
+    /** Asks another manager for a join token. Blocks for at most a few seconds. */
     DiscoveryResponse query(HostPort member, String name, HostPort self) throws IOException {
         DiscoveryResponse response = query(member, newRequest(name, self, null));
         NodeId predecessor = response.predecessor();
@@ -155,7 +154,7 @@ final class ClusterDiscovery {
         return connection;
     }
 
-    /** Answers a discovery request on a manager that belongs to no cluster yet. */
+    /** Answers a discovery request before this manager has joined a cluster. */
     CompletionStage<RestResponse> handle(byte[] body, List<String> members) {
         return respond(body, request -> CompletableFuture.completedFuture(new DiscoveryResponse(members, null, null)));
     }
@@ -193,8 +192,9 @@ final class ClusterDiscovery {
             return issueToken(request, context);
         }
         if (context.fabric().log().status().connected().contains(existing.id().text())) {
-            String message = "manager " + existing.name() + " is already running with this name or address";
-            throw new RejectedException(new Rejection(Rejection.Reason.NAME_TAKEN, message));
+            String message = "manager " + existing.name()
+                    + " is already running and has the same name or address as the joining manager";
+            throw new CommandRejectedException(new Rejection(Rejection.Reason.NAME_TAKEN, message));
         }
         if (!existing.id().equals(request.replaces())) {
             return CompletableFuture.completedFuture(new DiscoveryResponse(null, null, existing.id()));
@@ -221,7 +221,10 @@ final class ClusterDiscovery {
         return Json.mapper().readValue(sealer.unseal(purpose, Bytes.of(sealed)), type);
     }
 
-    /** Trusts any server certificate, because the response is authenticated with the members' shared secret. */
+    /**
+     * A TLS trust manager that accepts any server certificate. The members' shared secret authenticates the response
+     * instead.
+     */
     private static final class TrustAnyServerManager implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {

@@ -64,13 +64,18 @@ public final class EmbeddedManager implements AutoCloseable {
         STARTING,
         /** The manager is serving requests and the cluster has a leader. */
         READY,
-        /** The manager serves reads but has no leader, because an election is in progress or quorum is lost. */
+        /**
+         * The manager knows of no Raft leader. An election is in progress or quorum is lost. Reads are still served.
+         */
         NO_LEADER,
         /** The manager was closed, was removed from the cluster, or had a disk failure. This phase is final. */
         STOPPED
     }
 
-    /** A manager's lifecycle phase, and a human-readable line about what it is waiting for or why it stopped. */
+    /**
+     * A manager's lifecycle status. {@code detail} is a human-readable line that says what the manager is waiting for
+     * or why it stopped.
+     */
     public record Status(Phase phase, String detail) {}
 
     private final Path dataDirectory;
@@ -88,7 +93,7 @@ public final class EmbeddedManager implements AutoCloseable {
     private volatile @Nullable RestService service;
     private volatile @Nullable EmbeddedFabric fabric;
 
-    /** Whether this manager has no cluster and is not currently bootstrapping or joining one. */
+    /** Whether this manager still needs a cluster. False while a bootstrap or join is in progress. */
     private volatile boolean uninitialized;
 
     private volatile boolean closed;
@@ -141,7 +146,7 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     /**
-     * Returns the in-process API of the cluster, which is closed together with this manager.
+     * Returns the in-process API for managing the cluster. Closing this manager also closes the API.
      *
      * @throws UnavailableException if the manager is starting or has stopped
      */
@@ -164,7 +169,10 @@ public final class EmbeddedManager implements AutoCloseable {
                 : current;
     }
 
-    /** Hands over Raft leadership, stops, and waits until the data directory and ports are released. Idempotent. */
+    /**
+     * Stops this manager. Hands over Raft leadership first, and waits until the data directory and ports are released.
+     * Idempotent.
+     */
     @Override
     public void close() {
         closed = true;
@@ -263,8 +271,8 @@ public final class EmbeddedManager implements AutoCloseable {
         throw new IOException(
                 problems.isEmpty()
                         ? "waiting for " + members.get(0) + " to bootstrap the cluster"
-                        : "waiting for a member with an existing cluster, or for"
-                                + " all members to report that they have none; " + String.join("; ", problems));
+                        : "cannot join or bootstrap a cluster yet: no member has offered one to join,"
+                                + " and bootstrapping requires all members to agree; " + String.join("; ", problems));
     }
 
     private void setUninitialized(boolean value) {
@@ -285,7 +293,10 @@ public final class EmbeddedManager implements AutoCloseable {
         }
     }
 
-    /** Connects the manager's REST API and certificate to the application's already running HTTP server. */
+    /**
+     * An adapter for the embedding application's HTTP server. It adds the manager's REST API and certificate to that
+     * server, which is already running.
+     */
     private final class ApplicationHttpServer implements ManagerHttpServer {
         @Override
         public void check(ServerSettings unused) {
@@ -340,7 +351,7 @@ public final class EmbeddedManager implements AutoCloseable {
             this.secret = secret;
             if (this.members.isEmpty() || this.members.size() > Limits.MAX_MANAGERS) {
                 throw new IllegalArgumentException(
-                        "the member list must have 1 to " + Limits.MAX_MANAGERS + " entries");
+                        "the list of manager addresses must have 1 to " + Limits.MAX_MANAGERS + " entries");
             }
             if (secret.length() < MIN_SECRET_LENGTH) {
                 throw new IllegalArgumentException("the secret must be at least " + MIN_SECRET_LENGTH
@@ -352,7 +363,9 @@ public final class EmbeddedManager implements AutoCloseable {
             return HostPort.parse(member.strip(), ServerSettings.DEFAULT_PORT);
         }
 
-        /** Sets which of the configured members this process is. Defaults to the member with a local address. */
+        /**
+         * Sets this process's own address in the list of cluster members. Defaults to the member with a local address.
+         */
         public Builder self(String member) {
             self = parse(member);
             return this;

@@ -67,12 +67,12 @@ public final class ManagerTlsConfig {
         return trustManager;
     }
 
-    /** Sets the certificate for new TLS handshakes; null makes all handshakes for the manager's host fail. */
+    /** Sets the certificate for new TLS handshakes. With null, all handshakes for the manager's hostname fail. */
     void setCertificate(@Nullable ReloadableKeyManager certificate) {
         activeCertificate = certificate;
     }
 
-    /** Presents an untrusted self-signed certificate, which is sufficient for {@link ClusterDiscovery}. */
+    /** Presents a self-signed certificate while this manager has no cluster. {@link ClusterDiscovery} accepts it. */
     void usePlaceholder() {
         activeCertificate = placeholder;
     }

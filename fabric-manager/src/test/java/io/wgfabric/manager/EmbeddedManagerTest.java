@@ -55,7 +55,7 @@ class EmbeddedManagerTest {
     private static final String SECRET = "0123456789abcdef".repeat(2);
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    /** A random loopback subnet, so that test runs can execute in parallel. */
+    /** The address prefix of a random loopback subnet. It lets test runs execute in parallel. */
     private final String network = "127.78." + ThreadLocalRandom.current().nextInt(256) + ".";
 
     private final List<String> allMembers = List.of(network + 1, network + 2, network + 3);
@@ -109,7 +109,7 @@ class EmbeddedManagerTest {
     void keepsOneClusterAcrossStartOrderRestartAndDiskLoss() throws IOException {
         EmbeddedManager third = start(3);
         EmbeddedManager first = start(1);
-        awaitStartingDetail(first, "none; " + network + "2:7443 is not responding");
+        awaitStartingDetail(first, "to agree; " + network + "2:7443 is not responding");
         EmbeddedManager second = start(2);
         ClusterId cluster = clusterOf(first);
         assertEquals(List.of(cluster, cluster), List.of(clusterOf(second), clusterOf(third)));

@@ -8,7 +8,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
@@ -28,7 +28,7 @@ import java.util.concurrent.CompletionException;
 public final class TestPeer {
     private final NodeName name;
     private final RequestId request = new RequestId(UUID.randomUUID().toString());
-    private final NodeKeys keys = new NodeKeys(randomKey(), randomKey());
+    private final NodePublicKeys keys = new NodePublicKeys(randomKey(), randomKey());
     private final Bytes certificateRequest = Certificates.createCsr(KeyPairs.generateP256());
 
     public TestPeer(String name) {
@@ -48,9 +48,9 @@ public final class TestPeer {
     }
 
     /**
-     * Joins the fabric and returns the new node.
+     * Joins the cluster and returns the new node.
      *
-     * @throws io.wgfabric.api.RejectedException if the join is rejected
+     * @throws io.wgfabric.api.CommandRejectedException if the join is rejected
      */
     public Node join(EmbeddedFabric fabric, String token) {
         try {

@@ -9,11 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.Limits;
@@ -48,7 +48,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests the embedding API from an application's point of view, with an in-memory fabric. */
+/** Tests the API for embedding the library in an application, using an in-memory cluster. */
 @Timeout(120)
 class EmbeddingApiTest {
     private static final Actor SHOP = Actor.application("shop");
@@ -79,7 +79,7 @@ class EmbeddingApiTest {
     }
 
     private static Rejection.Reason rejectionReason(TestPeer peer, EmbeddedFabric fabric, String token) {
-        return assertThrows(RejectedException.class, () -> peer.join(fabric, token))
+        return assertThrows(CommandRejectedException.class, () -> peer.join(fabric, token))
                 .rejection()
                 .reason();
     }
@@ -198,7 +198,7 @@ class EmbeddingApiTest {
                 CompletionException.class, () -> await(fabric.fabric().submit(sameNameActor, newRequestId(), remove)));
     }
 
-    /** Signing and verifying both read the clock, so the threads that read it are the ones doing the work. */
+    /** Checks that a join runs on worker threads, by recording which threads read the clock. */
     @Test
     void joinDoesNoWorkOnCallerThread() {
         Set<Thread> workers = ConcurrentHashMap.newKeySet();

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         permits KernelWireGuardBackend, UserspaceWireGuardBackend {
     /**
-     * The maximum size of a WireGuard configuration request, chosen so that one write to a pipe delivers it. If this
-     * process were killed while writing a longer one, the reader might accept the truncated request.
+     * The maximum size of a WireGuard configuration request. A request of this size fits in one write to a pipe. If
+     * this process were killed while writing a longer one, the reader might accept the truncated request.
      */
     static final int MAX_REQUEST_BYTES = 48 << 10;
 
@@ -48,10 +48,13 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     private final Set<PublicKey> ownKeys;
     private @Nullable AppliedRouting appliedRouting;
 
-    /** Whether the interfaces existed before this process, and so may have been created by an older agent. */
+    /** Whether the interfaces existed before this process started. If so, an older agent may have created them. */
     private boolean interfacesPreexisted = true;
 
-    /** The last applied route configuration, with the {@link LinkMonitor} change count read before applying it. */
+    /**
+     * The most recently applied route configuration. {@code generation} is {@link LinkMonitor}'s change count just
+     * before it was applied.
+     */
     private record AppliedRouting(RouteConfig config, long generation, long appliedNanos) {}
 
     /** @param ownKeys this node's past and present public keys; an interface with another key is not its own */
@@ -65,7 +68,9 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         this.ownKeys = new HashSet<>(ownKeys);
     }
 
-    /** Reads the WireGuard state of an existing interface, with the given peers, or all if the filter is null. */
+    /**
+     * Reads the WireGuard state of an existing interface. A non-null {@code peerFilter} selects the peers to include.
+     */
     abstract WireGuardState readState(String name, @Nullable Set<PublicKey> peerFilter);
 
     /** Reads the key and listen port of an existing interface, without its peers. */
@@ -91,7 +96,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     /** Waits until WireGuard has noticed that the link is up. */
     abstract void awaitUp(String name);
 
-    /** Binds the listen port; returns false if it is in use. */
+    /** Binds the WireGuard listen port. Returns false if the port is in use. */
     abstract boolean bind(String name, int port);
 
     /** Sets the private key and replaces all peers. */
@@ -214,7 +219,10 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
                 .toList();
     }
 
-    /** Returns the consecutive changes from {@code start} that can be sent to WireGuard or {@code ip} together. */
+    /**
+     * Returns the next batch of changes, beginning at {@code start}. A batch can be sent to WireGuard or {@code ip} in
+     * one call.
+     */
     static <T extends WireGuardChange> List<T> nextBatch(List<WireGuardChange> changes, int start, Class<T> type) {
         int slot = changes.get(start).slot();
         List<T> batch = new ArrayList<>();
@@ -340,7 +348,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
                     + ": port is in use; stop the program that uses it, or choose a different port for this node");
         }
 
-        /** Sets the private key with as many peers as fit into one request, then adds the remaining peers. */
+        /** Sets the interface's private key. The same request carries the first batch of peers; the rest follow. */
         @Override
         public void setPrivateKey(WireGuardChange.SetPrivateKey change) {
             ownKeys.add(change.key().publicKey());

@@ -5,9 +5,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The names of a node's main and spare WireGuard interfaces. The spare's name increments the trailing number
- * ({@code wgf0}, {@code wgf1}), or appends 1 if there is none. As in {@code wg-quick}, a name has at most 15 letters,
- * digits and {@code _ = + . -}.
+ * The names of a node's two WireGuard interfaces. The spare interface carries traffic during key rotation. Its name
+ * increments the main name's trailing number ({@code wgf0}, {@code wgf1}), or appends 1 if there is none. As in {@code
+ * wg-quick}, a name has at most 15 letters, digits and {@code _ = + . -}.
  */
 record InterfaceNames(String main, String spare) {
     private static final Pattern VALID_NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_=+.-]{0,14}");

@@ -135,7 +135,7 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
             WgToolCodec.appendPeer(pendingConfig, change.peer());
         }
 
-        /** Sets all allowed IPs of the peer, because not every version of {@code wg} can add them incrementally. */
+        /** Sets the peer's full list of allowed IPs. Not every version of {@code wg} can add them incrementally. */
         @Override
         public void addAllowedIps(WireGuardChange.AddAllowedIps change) {
             appendPeerArgs(change.key(), "allowed-ips", WgToolCodec.join(change.allowedIps()));
@@ -156,7 +156,10 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
             appendPeerArgs(change.key(), "persistent-keepalive", Integer.toString(change.seconds()));
         }
 
-        /** Passes the PSK on standard input, because a configuration file would also replace the allowed IPs. */
+        /**
+         * Sets a peer's PSK through the standard input of {@code wg}. A configuration file would also replace the
+         * allowed IPs.
+         */
         @Override
         public void setPresharedKey(WireGuardChange.SetPresharedKey change) {
             flush();

@@ -35,7 +35,7 @@ final class UapiCodec implements WireGuardChange.PeerVisitor {
 
     private static final String ERRNO = "errno=";
 
-    /** The maximum length of the errno line and the terminating empty line. */
+    /** The maximum length of the errno trailer of a UAPI response. It includes the terminating empty line. */
     private static final int ERRNO_BYTES = 32;
 
     /** The maximum size of a UAPI request in bytes. It exceeds the batch size of {@link AbstractWireGuardBackend}. */
@@ -138,17 +138,21 @@ final class UapiCodec implements WireGuardChange.PeerVisitor {
         appendLine("remove", true);
     }
 
-    /** Returns the error number that ends a UAPI response: 0 on success, or -1 if the response is truncated. */
+    /**
+     * Returns the error number at the end of a UAPI response. It is 0 on success, and -1 if the response is truncated.
+     */
     static int errno(byte[] response) {
         int from = Math.max(0, response.length - ERRNO_BYTES);
         String end = new String(response, from, response.length - from, StandardCharsets.US_ASCII);
         int start = end.lastIndexOf(ERRNO);
-        String number = start < 0 ? null : end.substring(start + ERRNO.length()).trim();
-        return number == null ? -1 : Math.abs(Integer.parseInt(number));
+        if (start < 0) {
+            return -1;
+        }
+        return Math.abs(Integer.parseInt(end.substring(start + ERRNO.length()).trim()));
     }
 
     /**
-     * Parses the response to a {@code get} request and overwrites all secrets in it.
+     * Parses the response to a UAPI {@code get} request. Overwrites all secrets in the response array.
      *
      * @param derivePublicKey derives the public key from the private key bytes, which it must not retain
      */
@@ -203,7 +207,7 @@ final class UapiCodec implements WireGuardChange.PeerVisitor {
         }
     }
 
-    /** Returns a copy of the response with only the given peers, and zeroes the original. */
+    /** Returns a copy of a UAPI response with only the given peers. The original is overwritten with zeros. */
     static byte[] filterPeers(byte[] response, Set<PublicKey> keys) {
         Set<ByteBuffer> hexKeys = new HashSet<>();
         keys.forEach(key -> hexKeys.add(ByteBuffer.wrap(ascii(HEX.formatHex(key.bytes())))));
@@ -226,7 +230,10 @@ final class UapiCodec implements WireGuardChange.PeerVisitor {
         return Objects.requireNonNull(filtered.drain());
     }
 
-    /** Extracts the PSKs from a response and replaces each with its index, so that no string holds a secret. */
+    /**
+     * Extracts the pre-shared keys from a response. Each key is overwritten with its index, so that no string holds a
+     * secret.
+     */
     private static List<PresharedKey> extractPresharedKeys(byte[] response) {
         int digits = 2 * PresharedKey.BYTES;
         List<PresharedKey> keys = new ArrayList<>();
@@ -243,7 +250,7 @@ final class UapiCodec implements WireGuardChange.PeerVisitor {
         return keys;
     }
 
-    /** Overwrites a secret with a zero-padded number. */
+    /** Erases a key from WireGuard's output. Overwrites the key with {@code number}, padded with zeros. */
     static void overwrite(byte[] text, int start, int length, int number) {
         int remaining = number;
         for (int pos = start + length - 1; pos >= start; pos--) {

@@ -16,14 +16,22 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A client for the Unix socket of userspace WireGuard's configuration protocol, UAPI (wireguard.com/xplatform). Each
- * request uses its own connection and timeout. Requests and responses may contain private keys, which the caller must
- * zero.
+ * A client for the configuration socket of userspace WireGuard. The protocol is UAPI over a Unix socket
+ * (wireguard.com/xplatform). Each request uses its own connection and timeout. Requests and responses may contain
+ * private keys, which the caller must zero.
  */
-record UapiSocket(Path path, Duration timeout) {
+final class UapiSocket {
     private static final int MAX_RESPONSE_BYTES = 64 << 20;
     private static final byte[] END = "\n\n".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] GET = "get=1\n\n".getBytes(StandardCharsets.US_ASCII);
+
+    private final Path path;
+    private final Duration timeout;
+
+    UapiSocket(Path path, Duration timeout) {
+        this.path = path;
+        this.timeout = timeout;
+    }
 
     boolean isListening() {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {

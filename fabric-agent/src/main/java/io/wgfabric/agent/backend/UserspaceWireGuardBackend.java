@@ -40,7 +40,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     /** How long a WireGuard process may take to start. Generous, as the kernel creates interfaces one at a time. */
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
-    /** The interval between checks that the interface of an unresponsive process still exists. */
+    /** How often to check that an interface still exists while its WireGuard process is unresponsive. */
     private static final Duration INTERFACE_CHECK_INTERVAL = Duration.ofMillis(500);
 
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(5);
@@ -52,7 +52,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     private final String implementation;
     private final String mainInterface;
 
-    /** The last private key of each interface, cached because deriving the public key dominates the cost of a read. */
+    /** A cache of each interface's private key. It avoids deriving the public key, the main cost of a read. */
     private final Map<String, PrivateKey> keyCache = new ConcurrentHashMap<>();
 
     UserspaceWireGuardBackend(
@@ -111,7 +111,10 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         }
     }
 
-    /** Throws if another process serves an interface of this name, after giving it a moment to exit. */
+    /**
+     * Checks that no other process is using the interface's control socket. Gives such a process a moment to exit
+     * before throwing.
+     */
     private static void requireSocketUnused(String name) {
         if (!pollUntil(EXIT_TIMEOUT, () -> !socket(name).isListening())) {
             throw new NetworkConfigException("another process is listening at " + socketPath(name)
@@ -141,7 +144,10 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         awaitReady(name);
     }
 
-    /** Returns the file that records the running WireGuard process's version, which outlives a package upgrade. */
+    /**
+     * Returns the file that records the running WireGuard process's version. After an upgrade, that version may be
+     * older than the installed one.
+     */
     private static Path versionFile(String name) {
         return SOCKET_DIRECTORY.resolve(name + ".version");
     }
@@ -171,7 +177,10 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         }
     }
 
-    /** Returns the command that starts WireGuard in its own session, out of reach of signals to the agent. */
+    /**
+     * Returns the command line that starts userspace WireGuard. If possible, it uses {@code setsid} so that signals to
+     * the agent do not reach WireGuard.
+     */
     private List<String> startCommand(String name) {
         return ProcessRunner.locate("setsid") == null
                 ? List.of(implementation, name)
@@ -264,7 +273,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         }
     }
 
-    /** Returns the version of wireguard-go, or an empty string for programs that may lack {@code --version}. */
+    /** Returns the version of wireguard-go. Empty for other implementations, which may lack {@code --version}. */
     static String version(ProcessRunner runner, String implementation) {
         if (!Path.of(implementation).endsWith(DEFAULT_IMPLEMENTATION)
                 && !implementation.equals(WireGuardBackendFactory.WIREGUARD_GO_2022)) {

@@ -33,7 +33,9 @@ final class WgToolCodec {
 
     private WgToolCodec() {}
 
-    /** Returns a {@code wg} configuration that sets the private key, keeps the listen port and replaces all peers. */
+    /**
+     * Returns a {@code wg} configuration that replaces the private key and all peers. The listen port stays the same.
+     */
     static byte[] encodeReset(WireGuardChange.SetPrivateKey change) {
         SecretBuffer config = newConfigBuffer()
                 .append("[Interface]\nPrivateKey = ")
@@ -69,12 +71,15 @@ final class WgToolCodec {
         return prefixes.stream().map(Prefix::toString).collect(Collectors.joining(","));
     }
 
-    /** Parses the output of {@code wg show … dump}, overwriting its secrets so that no string holds them. */
+    /**
+     * Parses the output of {@code wg show … dump}. Overwrites the secrets in {@code dump}, so that no string holds
+     * them.
+     */
     static WireGuardState parse(byte[] dump) {
         return parse(dump, null);
     }
 
-    /** Parses a dump, keeping only the peers with the given keys, or all peers if the filter is null. */
+    /** Parses the output of {@code wg show dump}. A non-null {@code peerFilter} selects the peers to keep. */
     static WireGuardState parse(byte[] dump, @Nullable Set<PublicKey> peerFilter) {
         int pos = 0;
         while (pos < dump.length && dump[pos] != '\t') {
@@ -103,7 +108,10 @@ final class WgToolCodec {
         return new WireGuardState(parseKey(interfaceColumns[1]), Integer.parseInt(interfaceColumns[2]), peers);
     }
 
-    /** Extracts the PSKs from the second column of each peer line and replaces each with its list index. */
+    /**
+     * Extracts the PSKs from {@code wg show dump} output. Each PSK, in the second column of a peer line, is overwritten
+     * with its index in the returned list.
+     */
     private static List<PresharedKey> extractPresharedKeys(byte[] dump) {
         List<PresharedKey> keys = new ArrayList<>();
         int lineStart = indexOf(dump, 0, '\n') + 1;

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
-/** Opens the WireGuard backend for this host: the kernel's if available, otherwise a userspace implementation. */
+/** Opens the WireGuard backend for this host. Prefers the kernel module to a userspace implementation. */
 public final class WireGuardBackendFactory {
     private static final Path TUN_DEVICE = Path.of("/dev/net/tun");
     private static final Path KERNEL_MODULE = Path.of("/sys/module/wireguard");
@@ -26,9 +26,9 @@ public final class WireGuardBackendFactory {
     private static final Path PROC_IF_INET6 = Path.of("/proc/net/if_inet6");
 
     /**
-     * The executable name of the 2022 wireguard-go build, preferred on hosts with IPv6 or a secondary address. It is
-     * used only if installed. Newer versions are faster, but send to a wrong IPv6 address after sending to an IPv4 one,
-     * and reply from a different address than the request was sent to (docs/DATAPLANE.md).
+     * The executable name of the 2022 wireguard-go build. If installed, this build is preferred on hosts with IPv6 or a
+     * secondary address. Newer versions are faster, but send to a wrong IPv6 address after sending to an IPv4 one, and
+     * reply from a different address than the request was sent to (docs/DATAPLANE.md).
      */
     public static final String WIREGUARD_GO_2022 = "wireguard-go-2022";
 
@@ -112,7 +112,7 @@ public final class WireGuardBackendFactory {
         }
     }
 
-    /** Returns the names of the main and spare interfaces. */
+    /** Returns the names of the node's two WireGuard interfaces: the main one and the spare for key rotation. */
     public static Set<String> interfaceNames(String interfaceName) {
         InterfaceNames names = InterfaceNames.of(interfaceName);
         return Set.of(names.main(), names.spare());
@@ -124,19 +124,25 @@ public final class WireGuardBackendFactory {
         return interfaceName.substring(0, Math.min(interfaceName.length(), 13)) + "d";
     }
 
-    /** Returns the names of all interfaces that a node may have: main, spare and device. */
+    /**
+     * Returns the names of all WireGuard interfaces of a node. They are the main interface, the spare for key rotation,
+     * and the interface for agentless clients.
+     */
     public static Set<String> allInterfaces(String interfaceName) {
         Set<String> names = new TreeSet<>(interfaceNames(interfaceName));
         names.add(deviceInterface(interfaceName));
         return names;
     }
 
-    /** Opens the backend for the interface on which a gateway serves devices, given its main interface's name. */
+    /**
+     * Opens the WireGuard backend that serves clients without an agent, such as phones. {@code interfaceName} is the
+     * name of this node's main interface.
+     */
     public static WireGuardBackend openForDevices(String interfaceName, Set<PublicKey> ownKeys) {
         return open(deviceInterface(interfaceName), ownKeys, List.of(), selectImplementation(() -> true));
     }
 
-    /** Opens a backend that prepends {@code commandPrefix}, e.g. {@code ip netns exec NAME}, to every command. */
+    /** Opens a backend that runs every command with a prefix such as {@code ip netns exec NAME}. */
     public static WireGuardBackend open(String interfaceName, Set<PublicKey> ownKeys, List<String> commandPrefix) {
         return open(interfaceName, ownKeys, commandPrefix, selectImplementation(interfaceName));
     }

@@ -27,21 +27,24 @@ import tools.jackson.core.JacksonException;
  */
 public final class ControlPlaneClient {
     /**
-     * How long the client uses the longer connect timeout after a timeout. Abandoned TLS handshakes cost the manager
-     * CPU, so agents that reconnect together with short timeouts would keep it busy without progress.
+     * How long the connect timeout stays increased after an attempt times out. Abandoned TLS handshakes cost the
+     * manager CPU, so agents that reconnect together with short timeouts would keep it busy without progress.
      */
     private static final Duration SLOW_MODE_DURATION = Duration.ofSeconds(30);
 
-    /** The response timeout, which exceeds the time that a manager waits for the cluster to commit. */
+    /** How long to wait for a manager's response. Longer than a manager waits for the cluster to commit. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(12);
 
     /** How long a call is retried while managers are temporarily unable to commit. Longer than an election takes. */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(6);
 
-    /** How long a call is retried if a user or program is waiting for it and it would otherwise be lost. */
+    /** How long to retry a one-time API call. A user or program waits for such a call, and nothing repeats it later. */
     private static final Duration LONG_RETRY_TIMEOUT = Duration.ofMinutes(1);
 
-    /** The response header that lists all managers for an operator, as comma-separated {@code HOST:PORT} values. */
+    /**
+     * The response header that lists all manager addresses. Operators receive it, as comma-separated {@code HOST:PORT}
+     * values.
+     */
     public static final String MANAGERS_HEADER = "Fabric-Managers";
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(250);
@@ -51,7 +54,7 @@ public final class ControlPlaneClient {
     private final ManagerAddressList managers;
     private volatile HttpClientPool clients;
 
-    /** The {@link System#nanoTime} of the last connect timeout that left no manager reachable. */
+    /** The {@link System#nanoTime} of the last manager connection timeout. Null if there was none. */
     private volatile @Nullable Long slowSince;
 
     private final @Nullable String bearer;
@@ -60,7 +63,7 @@ public final class ControlPlaneClient {
     /** The manager that served the latest {@link #openStream}, or empty before the first call. */
     private volatile String streamManager = "";
 
-    /** The number of failed {@link #sendToSecondary} requests. Each failure moves on to the next manager. */
+    /** The number of requests that failed in {@link #sendToSecondary}. Each failure moves on to the next manager. */
     private final AtomicInteger secondaryFailures = new AtomicInteger();
 
     /**
@@ -84,7 +87,7 @@ public final class ControlPlaneClient {
         return forManagers(List.of(manager));
     }
 
-    /** Returns a client that shares this client's connections and tries the given managers in order. */
+    /** Returns a client for the given managers. It tries them in order and shares this client's connections. */
     public ControlPlaneClient forManagers(List<String> addresses) {
         return new ControlPlaneClient(clients, addresses, bearer);
     }
@@ -102,7 +105,7 @@ public final class ControlPlaneClient {
         return since != null && System.nanoTime() - since < SLOW_MODE_DURATION.toNanos();
     }
 
-    /** Records a connect timeout, if any, and returns whether to retry with the long timeout. */
+    /** Returns whether to retry with a longer connect timeout. Also records the time of a timeout. */
     private boolean shouldRetryWithLongTimeout(boolean longTimeout, boolean timedOut) {
         if (timedOut) {
             slowSince = System.nanoTime();
@@ -129,7 +132,7 @@ public final class ControlPlaneClient {
         managers.setOverlay(addresses);
     }
 
-    /** Sends a request with a new request ID, trying each manager until one returns a definite result. */
+    /** Sends a request with a new request ID. Tries each manager until one returns a definite result. */
     public <T> T call(String method, String path, @Nullable Object body, Class<T> responseType) {
         return call(method, path, body, responseType, UUID.randomUUID().toString());
     }
@@ -146,14 +149,14 @@ public final class ControlPlaneClient {
     }
 
     /**
-     * Sends a request and retries for up to a minute while managers accept it but do not respond or have no quorum.
-     * Overloaded managers can take longer to elect a leader than {@link #call} waits.
+     * Sends a request with up to a minute of retries. It retries while managers accept the request but do not respond,
+     * or have no quorum. Overloaded managers can take longer to elect a leader than {@link #call} waits.
      */
     public <T> T callWithLongRetry(String method, String path, Object body, Class<T> responseType, String requestId) {
         return call(method, path, body, responseType, requestId, RESPONSE_TIMEOUT, LONG_RETRY_TIMEOUT);
     }
 
-    /** Sends a time-sensitive request, giving each manager the specified time to respond. */
+    /** Sends a request with a custom timeout, which applies to each manager that is tried. */
     public <T> T call(String method, String path, @Nullable Object body, Class<T> responseType, Duration timeout) {
         return call(method, path, body, responseType, UUID.randomUUID().toString(), timeout, RETRY_TIMEOUT);
     }
@@ -250,7 +253,7 @@ public final class ControlPlaneClient {
         }
     }
 
-    /** Casts a value that is null when the response type is {@code Void}. */
+    /** Casts a response body to the given type. The body is null if the type is {@code Void}. */
     @SuppressWarnings("NullAway")
     private static <T> T cast(Class<T> type, @Nullable Object value) {
         return type.cast(value);
@@ -297,7 +300,7 @@ public final class ControlPlaneClient {
         }
     }
 
-    /** A random ID for this process, which lets managers detect two agents that use the same node identity. */
+    /** A random ID for this process. It lets managers detect two agents with the same node identity. */
     private static final String PROCESS_ID = UUID.randomUUID().toString();
 
     @SuppressWarnings("ArrayRecordComponent")
@@ -370,7 +373,7 @@ public final class ControlPlaneClient {
     }
 
     /**
-     * Sends a request asynchronously to a manager other than the preferred one, if there is one.
+     * Sends a request asynchronously to a non-preferred manager. Does nothing if there is only one manager.
      *
      * @param index selects the manager; keep it stable, because a new connection costs more than the request
      */
@@ -386,7 +389,7 @@ public final class ControlPlaneClient {
         }
     }
 
-    /** Moves the manager that served the latest stream to the end of the failover order. */
+    /** Moves the manager that last streamed netmaps to the end of the failover order. */
     public void demoteStreamManager() {
         managers.demote(streamManager);
     }

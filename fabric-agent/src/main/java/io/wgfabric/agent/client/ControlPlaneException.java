@@ -136,7 +136,10 @@ public final class ControlPlaneException extends RuntimeException {
         return request;
     }
 
-    /** Returns the version of the cluster state on which the manager decided, or {@link StateVersion#NONE}. */
+    /**
+     * Returns the version of the cluster state on which the manager based its rejection. {@link StateVersion#NONE} if
+     * unknown.
+     */
     public StateVersion asOf() {
         return asOf;
     }
@@ -159,10 +162,10 @@ public final class ControlPlaneException extends RuntimeException {
         return slug.equals(reason.slug());
     }
 
-    /** The problem type for a request that was sent but got no response, and may therefore have been applied. */
+    /** The error type for a request that got no response. The request was sent, so it may have been applied. */
     static final String NO_RESPONSE = "unanswered";
 
-    /** Returns whether the request is known not to have been applied, because it was rejected or never sent. */
+    /** Returns whether the request definitely had no effect. True if it was rejected or never sent. */
     public boolean hadNoEffect() {
         return isRejection() || status == TOO_MANY_REQUESTS || (status == UNREACHABLE && !slug.equals(NO_RESPONSE));
     }
@@ -175,7 +178,7 @@ public final class ControlPlaneException extends RuntimeException {
                 || slug.equals(NO_RESPONSE);
     }
 
-    /** Returns whether a manager rejected the request permanently, unlike rate limiting (429). */
+    /** Returns whether a manager rejected the request permanently. Rate limiting (429) does not count. */
     public boolean isRejection() {
         return status >= 400 && status < 500 && status != TOO_MANY_REQUESTS;
     }

@@ -9,14 +9,16 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds two HTTP clients for the managers, one with a short and one with a long connect timeout. Both are created on
- * first use, because each has its own threads. Thread-safe.
+ * Holds two HTTP clients for requests to managers. One has a short connect timeout, the other a long one. Both are
+ * created on first use, because each has its own threads. Thread-safe.
  */
 public final class HttpClientPool {
     /** The connect timeout, including the TLS handshake. Skipping two dead managers takes 3 s. */
     private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1500);
 
-    /** The connect timeout after all managers have timed out. A busy manager is slow, but better than none. */
+    /**
+     * The connect timeout for retries after all managers have timed out. A busy manager is slow, but better than none.
+     */
     private static final Duration LONG_CONNECT_TIMEOUT = Duration.ofSeconds(8);
 
     private final Supplier<SSLContext> tlsSupplier;
@@ -49,7 +51,7 @@ public final class HttpClientPool {
         return longTimeoutClient;
     }
 
-    /** Discards all connections, which the JDK would keep using for 15 minutes if they are half-open. */
+    /** Discards all pooled connections. Otherwise the JDK would keep using a dead one for 15 minutes. */
     synchronized void discardAll() {
         shortTimeoutClient = null;
         longTimeoutClient = null;

@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The manager addresses ({@code HOST:PORT}) to try, starting with the last one that responded. Thread-safe. */
 final class ManagerAddressList {
-    /** How long an overlay address stays preferred before the underlay addresses are tried first again. */
+    /** How long a manager's overlay address is tried first. Afterwards, underlay addresses come first again. */
     private static final Duration OVERLAY_PREFERENCE_TTL = Duration.ofMinutes(1);
 
     private volatile List<String> underlay;
 
-    /** The managers' overlay addresses, used when no underlay address responds, such as after an address change. */
+    /** The managers' overlay addresses. They are used when no underlay address responds, as after an address change. */
     private volatile List<String> overlay = List.of();
 
     private volatile @Nullable OverlayPreference overlayPreference;
@@ -37,7 +37,10 @@ final class ManagerAddressList {
         return underlay;
     }
 
-    /** Replaces the underlay addresses and keeps the preferred one first. Ignores an empty list. */
+    /**
+     * Replaces the managers' underlay addresses. The manager that responded most recently stays at the front. Ignores
+     * an empty list.
+     */
     synchronized void setUnderlay(List<String> managers) {
         if (!managers.isEmpty() && !managers.equals(underlay)) {
             String preferred = underlay.get(0);
@@ -46,7 +49,7 @@ final class ManagerAddressList {
         }
     }
 
-    /** Sets the overlay addresses. The order is kept if they are unchanged, so a demoted one stays last. */
+    /** Sets the managers' overlay addresses. The order is kept if they are unchanged, so a demoted one stays last. */
     synchronized void setOverlay(List<String> managers) {
         if (!Set.copyOf(managers).equals(Set.copyOf(overlay))) {
             overlay = List.copyOf(managers);

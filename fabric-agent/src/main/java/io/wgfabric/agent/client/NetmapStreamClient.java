@@ -34,7 +34,7 @@ public final class NetmapStreamClient implements AutoCloseable {
     public static final Duration MIN_BACKOFF = Duration.ofMillis(100);
     public static final Duration MAX_BACKOFF = Duration.ofSeconds(3);
 
-    /** The maximum reconnect delay while this node is quarantined and every request is rejected. */
+    /** The maximum reconnect delay for a quarantined node. Managers reject all requests from such a node. */
     static final Duration MAX_QUARANTINE_BACKOFF = Duration.ofSeconds(30);
 
     private static final Logger LOGGER = System.getLogger(NetmapStreamClient.class.getName());
@@ -56,7 +56,7 @@ public final class NetmapStreamClient implements AutoCloseable {
         void onPending(String message);
 
         /**
-         * Called when a manager rejects this node, for example because it is not an active member.
+         * Called when a manager rejects this node. For example, the node may not be an active member.
          *
          * @param asOf the state version on which the manager based its decision
          * @return whether every manager will reject the node until it is readmitted
@@ -64,7 +64,7 @@ public final class NetmapStreamClient implements AutoCloseable {
         boolean onRejected(String slug, String message, StateVersion asOf);
     }
 
-    /** A message on the netmap stream other than a netmap delta. */
+    /** A JSON message on the stream of netmap updates. A single delta is sent as a raw line instead. */
     record WatchEvent(
             @Nullable String netmap,
             @Nullable List<String> deltas,
@@ -89,7 +89,7 @@ public final class NetmapStreamClient implements AutoCloseable {
     private volatile @Nullable InputStream activeStream;
     private final AtomicLong streamCount = new AtomicLong();
 
-    /** Whether the reader thread is opening a stream, and so may be interrupted. Guarded by {@code this}. */
+    /** Whether the reader thread is opening a stream. It may be interrupted in that state. Guarded by {@code this}. */
     private boolean connecting;
 
     public NetmapStreamClient(ControlPlaneClient client, Listener listener) {

@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configures the host to resolve node names, through {@code /etc/hosts} and through a DNS server that is registered
- * with the system resolver. A failure is logged once and is not fatal. Level-triggered; not thread-safe.
+ * Configures the host to resolve node names. It uses {@code /etc/hosts} and a DNS server that is registered with the
+ * system resolver. A failure is logged once and is not fatal. Level-triggered; not thread-safe.
  */
 public final class DnsConfigurator {
     private static final Logger LOGGER = System.getLogger(DnsConfigurator.class.getName());
@@ -31,7 +31,7 @@ public final class DnsConfigurator {
     private static final int DNS_PORT = 53;
     private static final long RETRY_NANOS = Duration.ofSeconds(15).toNanos();
 
-    /** The settings given to the host's resolver, which drops them when the interface's index changes. */
+    /** The DNS domains registered with the host's resolver for one interface. Recreating the interface drops them. */
     private record ResolverRegistration(HostResolver resolver, int interfaceIndex, List<String> domains) {}
 
     private final String interfaceName;
@@ -88,7 +88,7 @@ public final class DnsConfigurator {
         }
     }
 
-    /** Updates only the node names. No other DNS setting may have changed since {@link #reconcile}. */
+    /** Updates only the DNS names of the nodes. No other DNS setting may have changed since {@link #reconcile}. */
     public void updateNames(Netmap netmap) {
         hostsFile.update(enabled ? netmap : null);
         DnsServer.DnsConfig previous = config;
@@ -97,7 +97,10 @@ public final class DnsConfigurator {
         }
     }
 
-    /** Serves DNS to devices while this node is a gateway, forwarding other names to the host's DNS servers. */
+    /**
+     * Runs a DNS server for the agentless WireGuard clients (devices) that connect through this node.
+     * Names outside the cluster are forwarded to the host's DNS servers.
+     */
     private void serveDevices(Netmap netmap, Netmap.Member self) throws IOException {
         GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
         Address address = gateways == null ? null : gateways.addresses().get(0);
@@ -184,7 +187,7 @@ public final class DnsConfigurator {
         Optional.ofNullable(servers.remove(DNS_PORT)).ifPresent(DnsServer::close);
     }
 
-    /** Removes all DNS configuration, including any left by another process of this node. */
+    /** Removes this node's DNS configuration from the host. This includes leftovers from another process. */
     public void clear() {
         hostsFile.update(null);
         unregister(HostResolver.detect(managesHostDns ? HostResolver.readResolvConf() : ""));

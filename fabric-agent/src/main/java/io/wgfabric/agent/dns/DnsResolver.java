@@ -46,7 +46,10 @@ final class DnsResolver {
 
     private final Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
 
-    /** The hubs' last response to each DNS query, oldest first. Used while no hub responds (RFC 8767). */
+    /**
+     * A cache of the hub nodes' responses to forwarded DNS queries. It holds the last response to each query, oldest
+     * first. Used while no hub responds (RFC 8767).
+     */
     private final Map<Record, Message> staleCache = new LinkedHashMap<>();
 
     private @Nullable Netmap zoneNetmap;
@@ -55,7 +58,7 @@ final class DnsResolver {
     /** The server that failed most recently, which is tried last. */
     private volatile @Nullable Endpoint lastFailed;
 
-    /** Builds the zone lazily, so that a netmap change costs nothing until the next query. */
+    /** Returns the DNS zone for a netmap. It is built lazily, so a netmap change costs nothing until the next query. */
     @SuppressWarnings("ReferenceEquality")
     private synchronized DnsZone zone(Netmap netmap) {
         if (zone == null || zoneNetmap != netmap) {
@@ -66,7 +69,7 @@ final class DnsResolver {
     }
 
     /**
-     * Returns the response to a message, or an empty array for an unknown client or an invalid query.
+     * Answers a DNS query. Returns an empty array for an unknown client or an invalid query.
      *
      * @param from the client address, or null for the local host
      * @param tcp whether the query arrived over TCP, so that the response is not truncated

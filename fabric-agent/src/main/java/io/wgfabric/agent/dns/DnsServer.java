@@ -45,7 +45,7 @@ public final class DnsServer implements AutoCloseable {
     private static final int BURST_PER_CLIENT = 2_000;
     private static final int QUERIES_PER_SECOND_PER_CLIENT = 200;
 
-    /** The netmap from which node names are resolved, and the DNS servers for all other names. */
+    /** The data for answering DNS queries. Node names come from the netmap; other names go to upstream servers. */
     public record DnsConfig(Netmap netmap, List<Endpoint> upstreams) {}
 
     private final Address bindAddress;
@@ -73,8 +73,9 @@ public final class DnsServer implements AutoCloseable {
     }
 
     /**
-     * Returns the cluster domain and the reverse zone of each pool (RFC 1035 section 3.5, RFC 3596 section 2.5). A pool
-     * that does not end on a label boundary gets no reverse zone, because that would cover foreign addresses.
+     * Returns the DNS domains that this server answers itself. They are the cluster domain and the reverse zone of each
+     * address pool (RFC 1035 section 3.5, RFC 3596 section 2.5). A pool that does not end on a label boundary gets no
+     * reverse zone, because that would cover foreign addresses.
      */
     public static List<String> localDomains(Netmap netmap) {
         List<String> domains = new ArrayList<>(List.of(netmap.dnsOrDefault().domain()));
@@ -141,7 +142,10 @@ public final class DnsServer implements AutoCloseable {
         return gateways != null && gateways.addresses().contains(bindAddress);
     }
 
-    /** Returns whether this hub or gateway accepts a DNS query from another overlay host, within its rate limit. */
+    /**
+     * Returns whether to accept a DNS query from another overlay host. Only hubs and gateways accept such queries,
+     * subject to a rate limit.
+     */
     private boolean allowRemoteClient(Netmap netmap, Address from) {
         // The limiter treats an IPv6 /64 as one source, so pass the last four bytes as an IPv4 address.
         byte[] bytes = from.bytes();

@@ -28,7 +28,7 @@ final class DnsZone {
     private final Name domain;
     private final Map<Name, List<Record>> records = new HashMap<>();
 
-    /** The node for each forward or reverse name. */
+    /** The node for each DNS name, including reverse lookup names. */
     private final Map<Name, Member> nodes = new HashMap<>();
 
     private final Map<Name, List<Endpoint>> upstreams = new HashMap<>();
@@ -90,7 +90,7 @@ final class DnsZone {
     }
 
     /**
-     * Returns the records of a name and type (RFC 1034 section 3.6.2), or null if the name does not exist.
+     * Looks up DNS records by name and type (RFC 1034 section 3.6.2). Returns null if the name does not exist.
      *
      * @param requester null for the local host; another node sees only the nodes that it may reach
      */
@@ -135,7 +135,10 @@ final class DnsZone {
                 .orElse(List.of());
     }
 
-    /** Returns the hubs' DNS servers, which know the nodes missing from a spoke's netmap. Empty except on a spoke. */
+    /**
+     * Returns the DNS servers of the hub nodes. They know the nodes missing from a spoke's netmap. Empty except on a
+     * spoke.
+     */
     List<Endpoint> hubs() {
         return netmap.spoke() == null
                 ? List.of()

@@ -9,15 +9,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The service that manages a host's DNS configuration, with which the agent registers its DNS server. */
+/** The kinds of service that manage a host's DNS configuration. The agent registers its DNS server with one. */
 enum HostResolver {
-    /** Split DNS through systemd-resolved: only the overlay's domains go to the server on the overlay link. */
+    /** Split DNS through systemd-resolved. Only the overlay's domains go to the server on the overlay link. */
     RESOLVED,
-    /** Split DNS through NetworkManager's dnsmasq. */
+    /** The host resolves names through NetworkManager's dnsmasq. It supports split DNS. */
     NETWORK_MANAGER,
-    /** resolvconf, which has no split DNS: the agent is the first name server and forwards other queries. */
+    /**
+     * The host uses resolvconf. It has no split DNS, so the agent is the first name server and forwards other queries.
+     */
     RESOLVCONF,
-    /** No supported resolver: another program manages {@code /etc/resolv.conf}, so the agent does not change it. */
+    /**
+     * The host has no supported resolver. Another program manages {@code /etc/resolv.conf}, so the agent does not
+     * change that file.
+     */
     NONE;
 
     private static final Path RESOLV_CONF = Path.of("/etc/resolv.conf");
@@ -75,7 +80,7 @@ enum HostResolver {
         }
     }
 
-    /** Reverts {@link #register}. Does nothing if the server is not registered. */
+    /** Removes the agent's DNS server from the host's resolver. Does nothing if it is not registered. */
     public void unregister(String interfaceName) {
         switch (this) {
             case RESOLVED -> RUNNER.run("resolvectl", "revert", interfaceName);
@@ -85,7 +90,10 @@ enum HostResolver {
         }
     }
 
-    /** Returns an entry name that both Debian's resolvconf and openresolv order before physical interfaces. */
+    /**
+     * Returns the resolvconf record name for an interface. Both Debian's resolvconf and openresolv sort this name
+     * before physical interfaces.
+     */
     private static String resolvconfEntry(String interfaceName) {
         return "tun0." + interfaceName;
     }

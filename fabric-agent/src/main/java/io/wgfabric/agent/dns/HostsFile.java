@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maintains a block of node names in {@code /etc/hosts} (hosts(5)), so that they resolve even when no manager or agent
- * is running. The block is appended, so the host's own entries take precedence, and the rest of the file is preserved.
- * Level-triggered; not thread-safe.
+ * Maintains a block of node names in {@code /etc/hosts}. The names then resolve even when no manager or agent is
+ * running; see hosts(5). The block is appended, so the host's own entries take precedence, and the rest of the file is
+ * preserved. Level-triggered; not thread-safe.
  */
 final class HostsFile {
     private static final Logger LOGGER = System.getLogger(HostsFile.class.getName());
@@ -78,7 +78,7 @@ final class HostsFile {
         }
     }
 
-    /** Updates the node names in the hosts file to match the netmap, or removes them if it is null. */
+    /** Updates the node names in the hosts file from the netmap. A null netmap removes the names. */
     @SuppressWarnings("ReferenceEquality")
     void update(@Nullable Netmap netmap) {
         if (shared) {
@@ -117,10 +117,10 @@ final class HostsFile {
         return new FileStamp(Files.getLastModifiedTime(file), Files.size(file));
     }
 
-    /** Writes the node names into the hosts file in place, because a container cannot replace that file. */
+    /** Writes the node names into the hosts file. Edits in place, because a container cannot replace the file. */
     private void write() throws IOException {
         if (Files.size(file) > MAX_BYTES) {
-            throw new IOException("file is larger than " + (MAX_BYTES >> 20) + " MiB");
+            throw new IOException("hosts file is larger than " + (MAX_BYTES >> 20) + " MiB");
         }
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);
         int blockStart = text.indexOf(beginMarker);
@@ -146,7 +146,10 @@ final class HostsFile {
         }
     }
 
-    /** Returns the host's own lines from a block whose end marker was lost in an interrupted write or an edit. */
+    /**
+     * Removes the node name entries from hosts file text. This recovers the host's own lines from a block whose end
+     * marker was lost in an interrupted write or an edit.
+     */
     private String withoutNodeNames(String text) {
         String domain = (lastNetmap == null ? DnsSettings.DEFAULT : lastNetmap.dnsOrDefault()).domain();
         return text.lines()

@@ -32,7 +32,10 @@ public final class ForwardingConfigurator {
     private static final Logger LOGGER = System.getLogger(ForwardingConfigurator.class.getName());
     private static final String TABLE = "wgfabric";
 
-    /** The comment on the rule that blocks unrelated forwarding when the agent has enabled host-wide forwarding. */
+    /**
+     * The nftables comment that marks host-wide IP forwarding as enabled by the agent. It is attached to the rule that
+     * blocks non-overlay forwarding.
+     */
     private static final String GUARD_MARKER = "for the fabric alone: ";
 
     private final Set<String> interfaces;
@@ -68,7 +71,10 @@ public final class ForwardingConfigurator {
             remoteSubnets = List.copyOf(remoteSubnets);
         }
 
-        /** Restricts forwarding to the prefixes that this host advertises. Advertising a pool permits relaying. */
+        /**
+         * Returns a copy that forwards only to the prefixes that this host advertises. Advertising a pool permits
+         * relaying.
+         */
         public Config restrictTo(List<Prefix> advertised) {
             return new Config(
                     relays && pools.stream().anyMatch(advertised::contains),
@@ -113,13 +119,16 @@ public final class ForwardingConfigurator {
         }
     }
 
-    /** Returns the installed forwarding table if it belongs to this node, or else an empty string. */
+    /**
+     * Returns this node's nftables forwarding rules as text. Empty if the installed rules name none of this node's
+     * interfaces.
+     */
     private String readOwnRules() {
         String rules = firewall.read(TABLE);
         return interfaces.stream().anyMatch(name -> rules.contains('"' + name + '"')) ? rules : "";
     }
 
-    /** Returns the IP families for which an agent enabled host-wide forwarding, as stored or noted in the rules. */
+    /** Returns the IP families for which an agent enabled forwarding. Checks both disk and nftables rules. */
     private Set<String> loadEnabledFamilies(String installedRules) throws IOException {
         Set<String> families = new TreeSet<>(store.enabledFamilies());
         Stream.of("ipv4", "ipv6")
@@ -128,7 +137,7 @@ public final class ForwardingConfigurator {
         return families;
     }
 
-    /** Persists the families for which the agent enables host-wide forwarding. Called before enabling it. */
+    /** Persists the IP families for which the agent enables host-wide forwarding. Called before enabling it. */
     private void saveEnabledFamilies(Set<String> families) throws IOException {
         if (!families.equals(enabledFamilies == null ? store.enabledFamilies() : enabledFamilies)) {
             store.enabledFamilies(families);
@@ -168,9 +177,9 @@ public final class ForwardingConfigurator {
 
     private boolean installRules(String rules) {
         if (!NftablesFirewall.isInstalled()) {
-            warnOnce("Cannot restrict forwarding because nft is not installed (package nftables)."
-                    + " Until nft is installed, relayed traffic is not filtered and this node's subnet"
-                    + " routes are disabled. Also, IPv6 is not forwarded before Linux 6.17");
+            warnOnce("Cannot restrict forwarding because nft is missing; install the nftables package."
+                    + " Until then, relayed traffic is not filtered, this node's subnet routes are disabled,"
+                    + " and kernels older than Linux 6.17 do not forward IPv6");
         }
         return firewall.apply(TABLE, rules).isEmpty();
     }
@@ -229,7 +238,7 @@ public final class ForwardingConfigurator {
         return rules.toString();
     }
 
-    /** Returns the nftables match for packets that must not be relayed back into the overlay. */
+    /** Returns an nftables expression that matches the packets that this node must not relay. */
     private static String relayDropCondition(Config config, boolean v4) {
         String allowed =
                 config.relays() ? set(Stream.concat(config.pools().stream(), config.remoteSubnets().stream()), v4) : "";
@@ -258,7 +267,7 @@ public final class ForwardingConfigurator {
         return elements.isEmpty() ? "" : "{ " + elements + " }";
     }
 
-    /** Raises {@code accept_ra} from 1 to 2, so that a forwarding host still accepts router advertisements. */
+    /** Keeps IPv6 router advertisements working while forwarding is enabled. Raises {@code accept_ra} from 1 to 2. */
     private void preserveRouterAdvertisements() throws IOException {
         try (var entries = Files.list(ipv6Conf)) {
             for (Path conf : entries.toList()) {

@@ -22,7 +22,7 @@ public final class NftablesFirewall {
     private static final Logger LOGGER = System.getLogger(NftablesFirewall.class.getName());
     private static final String NFT = "nft";
 
-    /** The interval after which a table is verified even if no change was reported. */
+    /** The interval between periodic checks of an nftables table. They run even if no change was reported. */
     private static final long RECHECK_INTERVAL_NANOS = Duration.ofSeconds(30).toNanos();
 
     private final ProcessRunner runner;
@@ -30,13 +30,13 @@ public final class NftablesFirewall {
     private final SystemEventMonitor monitor;
     private final NftablesFlushProtection flushGuard;
     private final Map<String, TableState> tables = new HashMap<>();
-    /** The tables whose removal must be detected immediately. */
+    /** The nftables tables to watch for removal by other programs. */
     private final Set<String> monitoredTables = new TreeSet<>();
 
     private final Set<String> loggedErrors = new TreeSet<>();
     private volatile Runnable listener = () -> {};
 
-    /** The rules last loaded into an nftables table, with nft's error, which is empty on success. */
+    /** The result of the last attempt to load an nftables table. {@code error} is empty on success. */
     private record TableState(String rules, String error, long changeCount, long checkedNanos) {}
 
     public NftablesFirewall() {
@@ -75,7 +75,8 @@ public final class NftablesFirewall {
     }
 
     /**
-     * Installs or restores a table. While this process runs, the rules stay active without interruption.
+     * Installs an nftables table with the given rules. Restores the table if it was removed. While this process runs,
+     * the rules stay active without interruption.
      *
      * @param rules the table body; at least one rule must end with {@code drop}
      * @return the reason why the rules are not active; empty on success
@@ -90,7 +91,7 @@ public final class NftablesFirewall {
         return error;
     }
 
-    /** Installs an nftables table without watching for its removal, for rules that may be missing for a minute. */
+    /** Installs an nftables table without monitoring it. Use this only for rules that may be missing for a minute. */
     String applyUnmonitored(String table, String rules) {
         if (!isInstalled()) {
             return "nft is not installed (package nftables)";
@@ -114,7 +115,7 @@ public final class NftablesFirewall {
         return error;
     }
 
-    /** Loads a table and returns the error from nft, or an empty string on success. */
+    /** Installs an nftables table. Returns the error from {@code nft}, or an empty string on success. */
     private String load(String table, String rules) {
         String script = "table inet " + table + "\ndelete table inet " + table + "\ntable inet " + table + " {\n"
                 + rules + "}\n";
@@ -141,7 +142,7 @@ public final class NftablesFirewall {
         }
     }
 
-    /** Stops the helper processes of {@link #apply}. The installed tables remain. */
+    /** Stops the nftables helper processes. They monitor the rules and protect against flushes. The rules remain. */
     public void release() {
         monitor.stop();
         flushGuard.stop();

@@ -65,14 +65,13 @@ final class NftablesFlushProtection {
             stdin.write((line + "\n").getBytes(StandardCharsets.US_ASCII));
             stdin.flush();
         } catch (IOException | NetworkConfigException e) {
-            String message = "Cannot create the copies of the nftables tables that keep the firewall"
-                    + " rules active if another program flushes the ruleset: {0}";
+            String message = "Cannot protect the firewall rules against ''nft flush ruleset'' by other programs: {0}";
             LOGGER.log(Level.DEBUG, message, e.getMessage());
             stop();
         }
     }
 
-    /** Stops the nft process, which makes the kernel delete the table copies that the process owns. */
+    /** Stops the nft process. The kernel then deletes the nftables tables that the process owns. */
     void stop() {
         copies.clear();
         if (nft != null) {

@@ -34,7 +34,7 @@ public final class OverlayTrafficLeakGuard {
                 : TABLE_PREFIX + String.join("_", new TreeSet<>(WireGuardBackendFactory.interfaceNames(interfaceName)));
     }
 
-    /** Installs the nftables rules, or removes them if the node is no longer a cluster member. */
+    /** Installs the nftables rules against overlay traffic leaks. Removes them once the node has left the cluster. */
     public void apply(RouteConfig config) {
         if (interfaces.isEmpty() || !NftablesFirewall.isInstalled()) {
             return;

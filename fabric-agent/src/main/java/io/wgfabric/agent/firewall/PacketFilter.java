@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * other packets are checked individually, so removing a rule also cuts established flows. Not thread-safe.
  */
 public final class PacketFilter {
-    /** The prefix of the table name. The interface name is appended because a host may run several nodes. */
+    /** The prefix of the nftables table name. The interface name is appended because a host may run several nodes. */
     private static final String TABLE_PREFIX = "wgfabric_";
 
     private final NftablesFirewall firewall;
@@ -65,7 +65,8 @@ public final class PacketFilter {
         if (!hasInterfaces) {
             return config == null
                     ? ""
-                    : "the embedding application provides its own WireGuard backend and does its own filtering";
+                    : "the application that embeds this agent supplies its own"
+                            + " WireGuard backend and must filter packets itself";
         }
         if (config == null) {
             if (!removed) {

@@ -35,7 +35,7 @@ final class PacketFilterRenderer {
 
     private final Map<List<Prefix>, String> sets = new LinkedHashMap<>();
 
-    /** The name of the nftables chain that accepts each set of source prefixes. */
+    /** Maps each set of allowed source prefixes to the name of its nftables chain. */
     private final Map<Set<Prefix>, String> chainsBySources = new HashMap<>();
 
     private final StringBuilder definitions = new StringBuilder();
@@ -43,7 +43,10 @@ final class PacketFilterRenderer {
 
     private PacketFilterRenderer() {}
 
-    /** Returns the body of the nftables table that filters {@code interfaces}, an nftables set of names. */
+    /**
+     * Returns the body of the packet filter's nftables table. {@code interfaces} is an nftables set of the interface
+     * names to filter.
+     */
     static String render(PacketFilter.Config config, String interfaces) {
         return new PacketFilterRenderer().renderTable(config, interfaces);
     }
@@ -111,7 +114,7 @@ final class PacketFilterRenderer {
         return jumps;
     }
 
-    /** Starts a base chain that accepts non-overlay, reply and related packets without filtering. */
+    /** Returns the first lines of an nftables base chain. They accept non-overlay, reply and related packets. */
     private static StringBuilder baseChain(String name, String interfaces) {
         return new StringBuilder("    type filter hook " + name + " priority mangle; policy accept;\n    iifname != "
                 + interfaces + " accept\n    ct direction reply accept\n    ct state related accept\n");
@@ -152,7 +155,7 @@ final class PacketFilterRenderer {
         return matches;
     }
 
-    /** Appends accept rules for the sources and ports that the access policy allows, regardless of destination. */
+    /** Appends nftables accept rules for the access policy. They match sources and ports, but not destinations. */
     private void appendPolicyRules(StringBuilder chain, List<FilterRule> rules) {
         appendAccept(chain, sources(rules, rule -> rule.ports() == null), "", "");
         Map<PortRange, Set<Prefix>> byPorts = new HashMap<>();
@@ -213,7 +216,7 @@ final class PacketFilterRenderer {
         return ports.first() == ports.last() ? "" + ports.first() : ports.first() + "-" + ports.last();
     }
 
-    /** Returns the name of a chain that accepts packets from the given sources and returns for all others. */
+    /** Returns the name of an nftables chain that accepts packets from the given sources, creating it if needed. */
     private String sourceChain(Set<Prefix> sources) {
         String name = chainsBySources.get(sources);
         if (name == null) {
@@ -243,7 +246,10 @@ final class PacketFilterRenderer {
         return elements.stream().map(Object::toString).collect(Collectors.joining(", ", "{ ", " }"));
     }
 
-    /** Returns a reference to an nftables set of these prefixes, defined on first use, or "" if there are none. */
+    /**
+     * Returns a reference to an nftables set of these prefixes. The set is defined on first use. The result is empty if
+     * there are no prefixes of this address family.
+     */
     private String namedSet(Collection<Prefix> prefixes, boolean v4) {
         List<Prefix> elements = Prefix.outermost(
                 prefixes.stream().filter(prefix -> prefix.isV4() == v4).toList());

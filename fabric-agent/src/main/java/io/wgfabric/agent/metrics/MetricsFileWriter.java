@@ -61,7 +61,7 @@ public final class MetricsFileWriter implements AutoCloseable {
         }
     }
 
-    /** Deletes the file, so that stale values are not scraped after the agent has stopped. */
+    /** Deletes the metrics file. This keeps stale values from being scraped after the agent stops. */
     @Override
     public void close() {
         executor.shutdown();

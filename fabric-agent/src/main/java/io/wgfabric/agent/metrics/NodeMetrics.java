@@ -46,7 +46,8 @@ public record NodeMetrics(
         out.counter("sent_bytes_total", "Total bytes sent to peers over WireGuard", traffic.sent());
         out.gauge(
                 "netmap_epoch",
-                "Epoch of the applied netmap; increases with each disaster recovery or restore of the cluster",
+                "Recovery counter (epoch) in the applied netmap; increases whenever the "
+                        + "cluster is recovered or restored from a backup",
                 applied.epoch());
         long revision = applied.revision().number();
         out.gauge("netmap_revision", "Revision of the applied netmap", revision);

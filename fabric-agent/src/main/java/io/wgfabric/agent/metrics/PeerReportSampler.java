@@ -11,12 +11,15 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Selects which per-peer status reports go into each heartbeat, so that heartbeats stay small. It includes changed
- * peers, plus a round-robin share of all peers in case a manager missed a report. Managers extrapolate handshake ages
- * between reports. Not thread-safe.
+ * Selects the peer status reports to include in each heartbeat. This keeps heartbeats small. A heartbeat includes
+ * changed peers, plus a round-robin share of all peers in case a manager missed a report. Managers extrapolate
+ * handshake ages between reports. Not thread-safe.
  */
 public final class PeerReportSampler {
-    /** The number of heartbeats within which every peer's status is reported, unless there are too many peers. */
+    /**
+     * The number of heartbeats over which the peer status reports are spread. A cycle takes longer if there are too
+     * many peers.
+     */
     static final int HEARTBEATS_PER_CYCLE = 4;
 
     private Map<NodeId, TunnelReport> reported = new HashMap<>();
@@ -49,7 +52,10 @@ public final class PeerReportSampler {
         return selected;
     }
 
-    /** Returns whether a peer's path has changed or it has completed a handshake since the last report. */
+    /**
+     * Returns whether a tunnel's status has changed since the last report. A new path or a new handshake counts as a
+     * change.
+     */
     private boolean hasChanged(TunnelReport report) {
         TunnelReport previous = reported.get(report.other());
         if (previous == null) {

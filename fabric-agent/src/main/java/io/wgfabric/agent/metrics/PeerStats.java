@@ -50,7 +50,7 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
         return new PeerStats(totals.livePeers, totals.traffic, reports);
     }
 
-    /** Returns the aggregate statistics without per-peer reports. */
+    /** Returns statistics aggregated over all WireGuard peers. The result has no per-peer reports. */
     static PeerStats of(ObservedWireGuardState actual, Instant now) {
         List<ObservedPeer> peers = Stream.of(actual.main(), actual.spare())
                 .flatMap(slot -> slot.peers().values().stream())

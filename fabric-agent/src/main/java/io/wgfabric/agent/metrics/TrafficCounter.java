@@ -14,7 +14,7 @@ public final class TrafficCounter {
     public record ByteTotals(long received, long sent) {
         public static final ByteTotals NONE = new ByteTotals(0, 0);
 
-        /** Returns the increase since an earlier sample of the same peer, or since the peer was recreated. */
+        /** Returns the bytes transferred since an earlier sample. If the peer was recreated, counts from zero. */
         private ByteTotals since(ByteTotals previous) {
             boolean reset = received < previous.received || sent < previous.sent;
             return reset ? this : new ByteTotals(received - previous.received, sent - previous.sent);

@@ -13,9 +13,9 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes STUN Binding messages (RFC 8489, wire-compatible with RFC 5389), with which a client discovers
- * its public address. No credentials are used, because a response reveals only the client's own address. Stateless;
- * malformed input never causes an exception.
+ * Encodes and decodes STUN Binding messages (RFC 8489). A client uses them to discover its public address. The format
+ * is wire-compatible with RFC 5389. No credentials are used, because a response reveals only the client's own address.
+ * Stateless; malformed input never causes an exception.
  */
 public final class StunCodec {
     /** The default server port (RFC 8489 section 8). */
@@ -41,7 +41,10 @@ public final class StunCodec {
     private static final int SOFTWARE = 0x8022;
     private static final int FINGERPRINT = 0x8028;
 
-    /** The recognized attributes, including MAPPED-ADDRESS, USERNAME, REALM, NONCE, PASSWORD-ALGORITHM and USERHASH. */
+    /**
+     * The STUN attribute types that this codec recognizes. They include MAPPED-ADDRESS, USERNAME, REALM, NONCE,
+     * PASSWORD-ALGORITHM and USERHASH.
+     */
     private static final Set<Integer> KNOWN_ATTRIBUTES =
             Set.of(0x0001, 0x0006, ERROR_CODE, UNKNOWN_ATTRIBUTES, 0x0014, 0x0015, 0x001d, 0x001e, XOR_MAPPED_ADDRESS);
 
@@ -57,10 +60,13 @@ public final class StunCodec {
     private static final int UNKNOWN_ATTRIBUTE = 420;
     private static final int MAX_LISTED_ATTRIBUTES = 4;
 
-    /** Pads a STUN request to the length of any response, which prevents amplification attacks. */
+    /**
+     * The value of the STUN SOFTWARE attribute. It pads a request to the length of any response, which prevents
+     * amplification attacks.
+     */
     private static final byte[] SOFTWARE_NAME = "wgfabric STUN client".getBytes(StandardCharsets.US_ASCII);
 
-    /** A parsed STUN message, in which {@code unknown} lists the unrecognized comprehension-required attributes. */
+    /** A parsed STUN message. {@code unknown} lists the unrecognized comprehension-required attributes. */
     private record StunMessage(
             int type, Bytes transaction, @Nullable Endpoint mapped, boolean hasFingerprint, List<Integer> unknown) {}
 
@@ -94,7 +100,10 @@ public final class StunCodec {
         return Optional.of(finishMessage(message, request.hasFingerprint()));
     }
 
-    /** Returns the Unknown Attribute error (RFC 8489 section 6.3.1.1), capped at a success response's length. */
+    /**
+     * Builds a STUN Unknown Attribute error response (RFC 8489 section 6.3.1.1). It is never larger than a success
+     * response.
+     */
     private static byte[] errorResponse(StunMessage request) {
         ByteBuffer message = startMessage(ERROR, request.transaction());
         message.putShort((short) ERROR_CODE)
@@ -111,7 +120,10 @@ public final class StunCodec {
         return finishMessage(message, request.hasFingerprint());
     }
 
-    /** Returns the public endpoint in a STUN success response to the given transaction, or else empty. */
+    /**
+     * Extracts the public endpoint from a STUN response. Empty unless the datagram is a success response to the given
+     * transaction.
+     */
     public static Optional<Endpoint> mappedAddress(byte[] datagram, Bytes transaction) {
         StunMessage response = parse(datagram);
         if (response == null

@@ -37,7 +37,7 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
                 || member.endpoints().addresses().isEmpty();
     }
 
-    /** Returns whether both nodes are behind the same NAT, and therefore probably on the same LAN. */
+    /** Returns whether both nodes are behind the same NAT. If so, they are probably on the same LAN. */
     static boolean shareNat(Member self, Member other) {
         NodeEndpoints.ReflexiveCandidate ours = self.endpoints().reflexive();
         NodeEndpoints.ReflexiveCandidate theirs = other.endpoints().reflexive();
@@ -46,7 +46,10 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
                 && ours.endpoint().address().equals(theirs.endpoint().address());
     }
 
-    /** Returns whether hole punching can succeed, which it cannot if both NATs use endpoint-dependent mapping. */
+    /**
+     * Returns whether NAT hole punching between two nodes can succeed. It cannot if both NATs use endpoint-dependent
+     * mapping.
+     */
     static boolean canHolePunch(Member self, Member other) {
         NodeEndpoints.ReflexiveCandidate ours = self.endpoints().reflexive();
         NodeEndpoints.ReflexiveCandidate theirs = other.endpoints().reflexive();
@@ -54,8 +57,9 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
     }
 
     /**
-     * Returns the candidates for reaching the other node in RFC 8445 priority order: host addresses before reflexive
-     * ones. Private addresses behind a different NAT are omitted, because locally they would belong to another host.
+     * Returns the candidate endpoints for reaching another node. They are in RFC 8445 priority order: host addresses
+     * before reflexive ones. Private addresses behind a different NAT are omitted, because locally they would belong to
+     * another host.
      *
      * @param isOverlay matches overlay addresses, which would route the tunnel through itself
      */
@@ -78,7 +82,9 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
         return candidates.stream().limit(MAX_CANDIDATES).toList();
     }
 
-    /** Returns whether an address can belong to another host. A node could claim a loopback or multicast one. */
+    /**
+     * Returns whether an address can be a peer's endpoint. Loopback, wildcard, multicast and overlay addresses cannot.
+     */
     private static boolean isRemoteUnicast(Address address, Predicate<Address> isOverlay) {
         InetAddress host = address.toInetAddress();
         return !host.isLoopbackAddress()
@@ -87,7 +93,7 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
                 && !isOverlay.test(address);
     }
 
-    /** Returns whether this node has an address of the same IP family, or has no known addresses. */
+    /** Returns whether this node supports the given address's IP family. True if the node's addresses are unknown. */
     private static boolean supportsFamily(Member self, Address address) {
         List<Address> localAddresses = self.endpoints().addresses();
         return localAddresses.isEmpty() || localAddresses.stream().anyMatch(local -> local.isV4() == address.isV4());

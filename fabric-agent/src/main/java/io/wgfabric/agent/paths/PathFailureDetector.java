@@ -10,12 +10,12 @@ import java.time.Instant;
  * caller supplies the time.
  */
 final class PathFailureDetector {
-    /** How long a path must be silent, with {@link #MAX_LOST_PINGS} lost pings, to be declared dead. */
+    /** How long a path must be silent to be declared dead. {@link #MAX_LOST_PINGS} pings must also be lost. */
     static final Duration DEAD_TIMEOUT = Duration.ofSeconds(8);
 
     static final int MAX_LOST_PINGS = 3;
 
-    /** The shorter {@link #DEAD_TIMEOUT} for a path that recently carried traffic. */
+    /** How long a path that recently carried traffic must be silent to be declared dead. */
     static final Duration ACTIVE_DEAD_TIMEOUT = Duration.ofMillis(700);
 
     static final int ACTIVE_MAX_LOST_PINGS = 2;
@@ -29,7 +29,7 @@ final class PathFailureDetector {
     /** How long a path counts as active after its traffic last exceeded {@link #ACTIVE_BYTES_PER_SECOND}. */
     private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(10);
 
-    /** How long to wait for return traffic after sending data to a peer before pinging it. */
+    /** How long to wait for a peer's reply to outgoing data. After that, the peer is pinged. */
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(2);
 
     /** The size of a handshake initiation message (WireGuard paper, section 5.4.2). */
@@ -81,7 +81,9 @@ final class PathFailureDetector {
         lastUpdate = now;
     }
 
-    /** Records evidence of liveness that the counters do not show, such as a handshake. */
+    /**
+     * Records that the peer is alive. A handshake, for example, proves this even if the traffic counters are unchanged.
+     */
     void markAlive(Instant now) {
         lastReceive = now;
     }

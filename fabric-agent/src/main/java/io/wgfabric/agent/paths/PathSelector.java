@@ -29,25 +29,28 @@ import org.jspecify.annotations.Nullable;
  * exists, and fall back to the relay when it goes silent.
  */
 public final class PathSelector {
-    /** How long a direct path may lack a session before it falls back to a relay. */
+    /** The maximum wait for a WireGuard session on a direct path. Traffic then falls back to a relay. */
     static final Duration DIRECT_TIMEOUT = Duration.ofSeconds(15);
 
     /** How long each endpoint of a peer is tried. Exceeds WireGuard's REKEY_TIMEOUT, to allow one retry. */
     static final Duration CANDIDATE_TIMEOUT = Duration.ofSeconds(8);
 
-    /** How much earlier than its peer the initiating node starts handshaking during hole punching. */
+    /** How long the responding node delays its handshake in NAT hole punching. The initiator goes first. */
     static final Duration HEAD_START = Duration.ofMillis(300);
 
-    /** The time after a handshake at which both peers independently decide to move traffic to the direct path. */
+    /** The delay from a direct handshake to the decision to use the direct path. Both peers apply the same delay. */
     static final Duration SWITCH_DELAY = Duration.ofMillis(250);
 
-    /** The delay between deciding to use a direct path and switching to it, which lets the slower peer catch up. */
+    /** The delay before switching from a relay to a direct path. It gives the other peer time to get ready. */
     static final Duration SWITCH_GRACE = Duration.ofMillis(150);
 
-    /** How long to wait before removing a peer entry, so that the peer can be told that the path is abandoned. */
+    /**
+     * The delay before removing a WireGuard peer. It leaves time to notify the peer that this node is abandoning the
+     * direct path.
+     */
     private static final Duration SIGNAL_FLUSH_DELAY = Duration.ofMillis(50);
 
-    /** The keepalive interval, shorter than the 30 s UDP mapping timeout of the strictest NATs. */
+    /** The WireGuard keepalive interval. It is shorter than the 30 s UDP mapping timeout of the strictest NATs. */
     static final int KEEPALIVE_SECONDS = 25;
 
     /** The maximum interval between path evaluations. */
@@ -57,7 +60,7 @@ public final class PathSelector {
     private Map<NodeId, PeerPath> selected = new LinkedHashMap<>();
     private Set<NodeId> unstable = new HashSet<>();
 
-    /** The peers that should have a direct session, or are attempting one, but have none. */
+    /** The peers for which a direct WireGuard session is wanted but not established. */
     private final Set<NodeId> unconnected = new HashSet<>();
 
     private List<NodeId> liveRelays = List.of();
@@ -90,7 +93,7 @@ public final class PathSelector {
     }
 
     /**
-     * Selects the paths to a subset of the nodes and leaves the others unchanged.
+     * Chooses a direct or relayed path to each node in {@code subset}. Other paths stay unchanged.
      *
      * @param subset must include all hubs and all {@link #unstable} nodes
      * @param actual must include the peer entries of those nodes
@@ -141,8 +144,8 @@ public final class PathSelector {
     }
 
     /**
-     * Selects direct paths to newly joined nodes without reading WireGuard state. This is possible only if each of them
-     * can reach this node and initiates the handshake.
+     * Selects direct paths to newly joined nodes. This shortcut does not read WireGuard state. It is possible only if
+     * each new node can reach this node and initiates the handshake.
      *
      * @return whether the paths were selected; if false, nothing has changed
      */
@@ -182,17 +185,17 @@ public final class PathSelector {
         return Collections.unmodifiableMap(selected);
     }
 
-    /** Returns the peers whose paths are changing or closely watched, and so must be reevaluated soon. */
+    /** Returns the peers whose network path may change soon. Always includes the hub in use. */
     public Set<NodeId> unstable() {
         return unstable;
     }
 
-    /** Returns the peers without a direct session, whose paths must be reevaluated periodically. */
+    /** Returns the peers that have no direct WireGuard session. Their paths must be reevaluated periodically. */
     public Set<NodeId> unconnected() {
         return unconnected;
     }
 
-    /** Returns how long an idle peer must be silent before it is pinged, in a mesh of the given size. */
+    /** Returns how long to wait before pinging an idle peer. The time grows with the size of the mesh. */
     public static Duration idleProbeInterval(int nodeCount) {
         return PathFailureDetector.idleProbeInterval(nodeCount);
     }
@@ -203,27 +206,32 @@ public final class PathSelector {
         unconnected.remove(node);
     }
 
-    /** Returns the hub through which this node reaches all others, or null unless it is a spoke with a hub. */
+    /** Returns the hub that relays this node's traffic. Null unless this node is a spoke with a hub. */
     public @Nullable NodeId hub() {
         return hub;
     }
 
-    /** Returns the nodes to ping periodically to detect dead paths: relays in use and peers behind a NAT. */
+    /**
+     * Returns the nodes to ping periodically. These are the relays in use and the peers behind a NAT, whose paths may
+     * fail.
+     */
     public Set<NodeId> monitored() {
         return monitored;
     }
 
-    /** Returns the nodes that are unexpectedly silent and must be pinged immediately. */
+    /** Returns the nodes that are suspected of being unreachable. They must be pinged immediately. */
     public Set<NodeId> suspected() {
         return suspected;
     }
 
-    /** Returns the peers whose direct path this node abandoned on its own initiative in the last evaluation. */
+    /** Returns the peers whose direct path this node has just abandoned. They must be notified. */
     public Set<NodeId> abandoned() {
         return abandoned;
     }
 
-    /** Records that a peer has abandoned the direct path, so that this node does the same in the next evaluation. */
+    /**
+     * Records that a peer has stopped using the direct path to this node. This node follows at the next path selection.
+     */
     public void onPeerLeft(NodeId peer) {
         PeerPathState state = states.get(peer);
         if (state != null && state.direct) {
@@ -238,8 +246,8 @@ public final class PathSelector {
     }
 
     /**
-     * Returns how long to wait before applying the selected paths, so that both peers switch at the same time.
-     * WireGuard accepts a node's packets on only one path, so packets are lost while only one end has switched.
+     * Returns how long to wait before applying the selected network paths. The delay lets both peers switch at the same
+     * time. WireGuard accepts a node's packets on only one path, so packets are lost while only one end has switched.
      */
     public Duration untilSwitch(Instant now) {
         Duration remaining = switchAt == null ? Duration.ZERO : Duration.between(now, switchAt);

@@ -15,17 +15,17 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies peers through the tunnel when this node abandons a direct path or changes its endpoint. It also receives
- * their notifications. Each signal is one byte. A <em>leave</em> signal means that the sender is abandoning an
- * unresponsive direct path. A path can fail in one direction only, and the end that still receives traffic would
- * otherwise notice seconds later. An <em>announce</em> signal needs no receiver, because WireGuard learns the sender's
- * new endpoint from any packet.
+ * Notifies peers when this node changes its network path. This happens through the tunnel, when the node abandons a
+ * direct path or changes its endpoint. It also receives their notifications. Each signal is one byte. A <em>leave</em>
+ * signal means that the sender is abandoning an unresponsive direct path. A path can fail in one direction only, and
+ * the end that still receives traffic would otherwise notice seconds later. An <em>announce</em> signal needs no
+ * receiver, because WireGuard learns the sender's new endpoint from any packet.
  *
  * <p>WireGuard authenticates the sender, and a signal affects only the sender's own path. A lost or blocked signal
  * causes only a short delay. Non-blocking; not thread-safe.
  */
 public final class PeerPathChangeNotifier implements AutoCloseable {
-    /** The UDP port for signals, bound only to this node's overlay address. */
+    /** The UDP port for path change notifications, bound only to this node's overlay address. */
     public static final int PORT = 51_819;
 
     private static final Logger LOGGER = System.getLogger(PeerPathChangeNotifier.class.getName());
@@ -40,7 +40,10 @@ public final class PeerPathChangeNotifier implements AutoCloseable {
     private @Nullable DatagramChannel channel;
     private @Nullable Address boundAddress;
 
-    /** Returns the peers that have newly abandoned their direct path to this node. Listens on the given address. */
+    /**
+     * Returns the peers that stopped using their direct path to this node. Covers the announcements received since the
+     * last call. Listens on the given address.
+     */
     public Set<Address> receiveLeaves(Address localAddress) {
         Set<Address> senders = new TreeSet<>();
         try {
@@ -67,7 +70,7 @@ public final class PeerPathChangeNotifier implements AutoCloseable {
         send(LEAVE, nodes);
     }
 
-    /** Sends a packet to each peer so that its WireGuard learns this node's current endpoint. */
+    /** Announces this node's current endpoint to the given peers. WireGuard learns the endpoint from the packet. */
     public void sendAnnounce(Collection<Address> nodes) {
         send(ANNOUNCE, nodes);
     }

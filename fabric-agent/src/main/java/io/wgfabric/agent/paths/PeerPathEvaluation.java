@@ -30,21 +30,24 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of choosing a direct or relayed path to all or some peers, by the rules in {@link PathSelector}. The
+ * A single run of {@link PathSelector}. It chooses a direct or relayed path to each peer that it checks. The
  * non-private fields hold its results. Not thread-safe.
  */
 final class PeerPathEvaluation {
-    /** How long a direct path may lack a session before a relay is used. A larger mesh adds time per node. */
+    /** How long to wait for a direct WireGuard session before using a relay. A larger mesh adds time per node. */
     private static final Duration BASE_DIRECT_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration DIRECT_TIMEOUT_PER_NODE = Duration.ofMillis(100);
 
-    /** The hole punching retry interval if both NATs use endpoint-independent mapping, so that it can succeed. */
+    /**
+     * The default interval between NAT hole punching attempts. It applies if both NATs use endpoint-independent
+     * mapping.
+     */
     private static final Duration RETRY_INTERVAL = Duration.ofMinutes(1);
 
     private static final Duration SLOW_RETRY_INTERVAL = Duration.ofMinutes(5);
 
-    /** The retry interval just after a direct path has died, when it is likely to recover. */
+    /** The retry interval for a direct path that has just failed. Such a path is likely to recover. */
     private static final Duration FAST_RETRY_INTERVAL = Duration.ofSeconds(15);
 
     private static final Duration FAST_RETRY_PERIOD = Duration.ofMinutes(3);
@@ -58,7 +61,7 @@ final class PeerPathEvaluation {
     private static final Duration CONNECT_POLL_INTERVAL = Duration.ofMillis(250);
     private static final Duration FAST_POLL_INTERVAL = Duration.ofMillis(60);
 
-    /** A peer's WireGuard session state, combined across both interfaces. */
+    /** The state of the WireGuard session with a peer. It combines both local WireGuard interfaces. */
     private record SessionState(@Nullable Instant handshake, boolean live, long received, long sent) {}
 
     private final Map<NodeId, PeerPathState> previousStates;
@@ -152,7 +155,7 @@ final class PeerPathEvaluation {
         return new SessionState(latest, live, received, sent);
     }
 
-    /** Returns whether WireGuard already has a direct path to the peer, which a restarted agent keeps. */
+    /** Returns whether WireGuard already has a direct path to the peer. A restarted agent keeps such a path. */
     private boolean isDirectNow(Member peer, SessionState session, Netmap netmap) {
         boolean relayed = netmap.agents().stream()
                 .filter(member -> !member.id().equals(peer.id()) && member.isHub())
@@ -200,8 +203,8 @@ final class PeerPathEvaluation {
     }
 
     /**
-     * Selects the path to a peer when no hole punching is needed: direct, unless there is no session. Two former spokes
-     * poll quickly at first, so that both leave their hub at the same time.
+     * Chooses a direct or relayed path to a peer that is reachable without NAT hole punching. The path is direct unless
+     * there is no session. Two former spokes poll quickly at first, so that both leave their hub at the same time.
      */
     private PeerPath selectReachablePath(Member peer, PeerPathState state, SessionState session) {
         if (state.attemptStart.equals(Instant.MIN)) {
@@ -250,7 +253,7 @@ final class PeerPathEvaluation {
         switchAt = handshake.plus(SWITCH_DELAY).plus(SWITCH_GRACE);
     }
 
-    /** Returns the peer endpoint to try: the best one at first, then each in turn while none responds. */
+    /** Returns the peer endpoint to try now. Starts with the best one, then cycles until one responds. */
     private @Nullable EndpointCandidate candidate(Member peer, PeerPathState state) {
         List<EndpointCandidate> candidates = EndpointCandidate.of(self, peer, this::isOverlayAddress);
         if (candidates.isEmpty()) {
@@ -266,7 +269,7 @@ final class PeerPathEvaluation {
     }
 
     /**
-     * Selects the path when the two ends are behind different NATs. It is relayed during a key rotation, because the
+     * Selects the path to a peer that is behind a different NAT. The path is relayed during a key rotation, because the
      * relay is reachable on both interfaces while the NAT mapping of the spare port is unknown.
      */
     private PeerPath selectNatPath(Member peer, PeerPathState state, SessionState session, NodeId via) {
@@ -302,8 +305,8 @@ final class PeerPathEvaluation {
     }
 
     /**
-     * Abandons the direct path and schedules retries, first immediately and then at the fast interval. The peer entry
-     * is removed, because its session would keep WireGuard from starting a new handshake.
+     * Switches a peer's traffic to a relay. The direct path is retried immediately, then at short intervals. The peer
+     * entry is removed, because its session would keep WireGuard from starting a new handshake.
      */
     private PeerPath fallBackToRelay(NodeId peer, PeerPathState state, @Nullable Instant handshake, NodeId via) {
         if (!state.abandonedByPeer) {
@@ -320,8 +323,8 @@ final class PeerPathEvaluation {
     }
 
     /**
-     * Returns the direct path to attempt now, or null for none. Both ends attempt at the same time: after a candidate
-     * changes, and in retry windows derived from the wall clock.
+     * Returns the direct path to try now for a peer. Null if there is none. Both ends try at the same time: after a
+     * candidate changes, and in retry windows derived from the wall clock.
      */
     private PeerPath.@Nullable Direct attempt(
             Member peer, PeerPathState state, List<EndpointCandidate> candidates, boolean live) {
@@ -345,7 +348,7 @@ final class PeerPathEvaluation {
                 : new PeerPath.Direct(null, false, 0);
     }
 
-    /** Returns the time since the last scheduled hole punching attempt with the peer started. */
+    /** Returns the time elapsed in the current retry interval for NAT hole punching with the peer. */
     private Duration sinceRetryWindow(Member peer, PeerPathState state) {
         boolean independent = hasEndpointIndependentMapping(self) && hasEndpointIndependentMapping(peer);
         boolean recentlyLost = state.lostAt != null && now.isBefore(state.lostAt.plus(FAST_RETRY_PERIOD));
@@ -361,13 +364,16 @@ final class PeerPathEvaluation {
         return reflexive == null || reflexive.independent();
     }
 
-    /** Returns whether a peer has a live direct session, or both nodes are spokes that communicate through a hub. */
+    /**
+     * Returns whether a peer counts as connected. That requires a live direct session, unless a hub relays between the
+     * two nodes.
+     */
     boolean isConnected(Member peer, @Nullable PeerPath path) {
         SessionState session = sessions.get(peer.id());
         return (isSpoke && !peer.isHub()) || (path instanceof PeerPath.Direct && session != null && session.live());
     }
 
-    /** Returns whether a peer has lost its direct path and is being retried on a schedule. */
+    /** Returns whether the direct path to a peer has failed and is being retried periodically. */
     boolean hasLostDirectPath(NodeId peer) {
         PeerPathState state = states.get(peer);
         return state != null && state.lostAt != null;
@@ -397,7 +403,10 @@ final class PeerPathEvaluation {
         return responsive;
     }
 
-    /** Polls an active path more often, and has its peer pinged as soon as it goes silent. */
+    /**
+     * Schedules the next liveness check of a peer. A peer with traffic is checked more often, and is pinged as soon as
+     * that traffic stops.
+     */
     private void monitor(NodeId peer) {
         PeerPathState state = states.get(peer);
         if (state == null) {

@@ -5,14 +5,17 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The path state of one peer, carried from one {@link PeerPathEvaluation} to the next. Not thread-safe. */
+/** The per-peer state for choosing between a direct and a relayed path. Not thread-safe. */
 final class PeerPathState {
     final PathFailureDetector liveness;
 
-    /** When the direct path was abandoned, or null if it never was or has been restored. */
+    /** The time when the direct path was abandoned. Null if that never happened or the path was restored. */
     @Nullable Instant lostAt;
 
-    /** Whether one end could reach the other without hole punching in the previous evaluation. */
+    /**
+     * Whether a direct connection is possible without NAT hole punching. Either direction suffices. Updated at each
+     * path selection.
+     */
     boolean reachable;
 
     boolean abandonedByPeer;
@@ -22,7 +25,10 @@ final class PeerPathState {
 
     boolean direct;
 
-    /** The last handshake over a path that has since failed. Sessions that are no newer are ignored. */
+    /**
+     * The time of the last WireGuard handshake before the path to the peer failed. Sessions that are no newer are
+     * ignored.
+     */
     Instant deadHandshake = Instant.MIN;
 
     List<NodeEndpoints> endpoints = List.of();

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pings peers over the overlay to detect dead paths, which WireGuard itself reports only after minutes. Without raw
- * socket permission, the JDK connects to the TCP echo port instead and treats a refused connection as a reply.
+ * Pings peers through their tunnels to detect broken connectivity. WireGuard itself takes minutes to report it. Without
+ * raw socket permission, the JDK connects to the TCP echo port instead and treats a refused connection as a reply.
  * Thread-safe; {@link #probe} never blocks.
  */
 public final class PingProber implements AutoCloseable {
@@ -28,16 +28,19 @@ public final class PingProber implements AutoCloseable {
 
     static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** The timeout for the first two pings to an unexpectedly silent node. It doubles with each further ping. */
+    /**
+     * The initial ping timeout for a node that has stopped responding. It applies to the first two pings. It doubles
+     * with each further ping.
+     */
     static final Duration MIN_SUSPECT_TIMEOUT = Duration.ofMillis(400);
 
-    /** The limit to which a slow link can raise {@link #MIN_SUSPECT_TIMEOUT}. */
+    /** The upper limit on the timeout of the first pings to an unresponsive node. It applies even on slow links. */
     private static final Duration MAX_INITIAL_TIMEOUT = Duration.ofMillis(800);
 
     /** The number of pings sent to an unexpectedly silent node, and the time of the last one. */
     private record SilentPeerPings(long nanos, int attempts) {}
 
-    /** The number of ping threads, which limits how many pings can time out without delaying the others. */
+    /** The number of ping threads. Further pings are delayed while all threads wait for replies. */
     private static final int THREADS = 8;
 
     /** The maximum number of queued pings. With more nodes than this, each is pinged less often. */
@@ -64,7 +67,7 @@ public final class PingProber implements AutoCloseable {
     }
 
     /**
-     * Pings the given nodes and drops the state of nodes that are no longer members.
+     * Pings the given nodes. Also forgets nodes that have left the netmap.
      *
      * @param monitored the nodes to ping if the probe interval has elapsed
      * @param suspected the nodes to ping immediately, with a short timeout
@@ -89,14 +92,17 @@ public final class PingProber implements AutoCloseable {
         monitored.forEach(node -> probe(netmap, node, TIMEOUT));
     }
 
-    /** Returns the ping timeout for an unexpectedly silent node, which grows with its latency and lost pings. */
+    /**
+     * Returns the ping timeout for a node that has stopped responding. The timeout grows with the node's latency and
+     * the number of lost pings.
+     */
     static Duration suspectTimeout(int attempts, @Nullable Duration lastRoundTrip) {
         Duration scaled = lastRoundTrip == null ? Duration.ZERO : lastRoundTrip.multipliedBy(3);
         Duration initial = min(max(scaled, MIN_SUSPECT_TIMEOUT), MAX_INITIAL_TIMEOUT);
         return min(initial.multipliedBy(1L << Math.max(0, Math.min(attempts, 4) - 1)), TIMEOUT);
     }
 
-    /** Pings a node unless a ping is already in flight, and returns whether it did. */
+    /** Pings a node. Returns false without pinging if the node has no address or a ping is in flight. */
     private boolean probe(Netmap netmap, NodeId node, Duration timeout) {
         Address address = netmap.member(node)
                 .flatMap(member -> member.addresses().stream().findFirst())

@@ -36,7 +36,7 @@ final class RelaySelector {
         return relays.stream().limit(count).toList();
     }
 
-    /** Returns the relay between two nodes, chosen by rendezvous hashing and preferring live relays. */
+    /** Selects the relay for traffic between two nodes. Uses rendezvous hashing and prefers live relays. */
     Optional<NodeId> relayFor(NodeId a, NodeId b, Predicate<NodeId> isAlive) {
         String pair = a.compareTo(b) < 0 ? a.text() + b.text() : b.text() + a.text();
         List<NodeId> ordered = relays.stream()
@@ -47,7 +47,9 @@ final class RelaySelector {
         return first(ordered, isAlive);
     }
 
-    /** Returns a spoke's hub: the live hub with the lowest ID, or the hub with the lowest ID if none is alive. */
+    /**
+     * Selects the hub for a spoke node. Picks the lowest ID among the live hubs, or among all hubs if none is alive.
+     */
     Optional<NodeId> hubFor(NodeId spoke, Predicate<NodeId> isAlive) {
         return first(relays.stream().filter(relay -> !relay.equals(spoke)).toList(), isAlive);
     }
@@ -59,7 +61,7 @@ final class RelaySelector {
                 .or(() -> ordered.stream().findFirst());
     }
 
-    /** Computes FNV-1a followed by the MurmurHash3 finalizer, which mixes all bits. */
+    /** Returns a 64-bit hash of the text. Uses FNV-1a, then the MurmurHash3 finalizer to mix all bits. */
     private static long hash(String text) {
         long hash = FNV_OFFSET;
         for (byte octet : text.getBytes(StandardCharsets.US_ASCII)) {

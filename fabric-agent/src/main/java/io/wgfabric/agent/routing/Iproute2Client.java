@@ -24,7 +24,9 @@ public final class Iproute2Client {
             Pattern.compile("\\s*inet6? ([0-9a-f.:]+)/(?:32|128) .*scope global.*");
     private static final Pattern SOURCE = Pattern.compile(" src ([0-9a-f.:]+)");
 
-    /** A shell script that sets loose reverse path filtering or, if that is not permitted, prints the current modes. */
+    /**
+     * A shell script that enables loose reverse path filtering. If that is not permitted, it prints the current modes.
+     */
     private static final String LOOSE_RP_FILTER_SCRIPT =
             "conf=/proc/sys/net/ipv4/conf; { echo 2 > \"$conf/$0/rp_filter\"; } 2>/dev/null"
                     + " || cat \"$conf/$0/rp_filter\" \"$conf/all/rp_filter\"";
@@ -50,7 +52,10 @@ public final class Iproute2Client {
         return snapshot == null ? null : snapshot.link();
     }
 
-    /** Returns the named interfaces that exist, with their overlay routes. Starts only one {@code ip} process. */
+    /**
+     * Reads the state and overlay routes of the named interfaces. Omits missing interfaces. Starts only one {@code ip}
+     * process.
+     */
     public Map<String, LinkSnapshot> query(List<String> names) {
         StringBuilder batch = new StringBuilder(128);
         for (String name : names) {
@@ -65,7 +70,9 @@ public final class Iproute2Client {
         return parse(result.text());
     }
 
-    /** Returns whether a line of stderr only reports that an interface does not exist or has just been deleted. */
+    /**
+     * Returns whether a line of stderr merely reports a missing interface. The interface may have just been deleted.
+     */
     private static boolean isMissingDeviceError(String line) {
         return line.isBlank()
                 || line.contains("does not exist")
@@ -73,7 +80,7 @@ public final class Iproute2Client {
                 || line.startsWith("Command failed");
     }
 
-    /** Parses the output of {@link #query}: for each interface a header, indented details, and one route per line. */
+    /** Parses the output of {@link #query}. Each interface has a header, indented details and one line per route. */
     public static Map<String, LinkSnapshot> parse(String text) {
         Map<String, LinkSnapshot> snapshots = new TreeMap<>();
         LinkSnapshot current = null;
@@ -136,7 +143,7 @@ public final class Iproute2Client {
         }
     }
 
-    /** Sets an interface's addresses and MTU with one {@code ip} call, and returns whether all succeeded. */
+    /** Sets an interface's addresses and MTU with one {@code ip} call. Returns whether every change succeeded. */
     public boolean applyBatch(String name, List<WireGuardChange.LinkChange> settings) {
         StringBuilder batch = new StringBuilder(256);
         for (WireGuardChange.LinkChange setting : settings) {

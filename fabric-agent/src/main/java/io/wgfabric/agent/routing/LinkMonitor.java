@@ -11,10 +11,10 @@ import java.util.regex.Pattern;
 
 /** Watches interfaces, addresses, routes and routing rules with {@code ip monitor}. Not thread-safe. */
 public final class LinkMonitor {
-    /** The value that {@link #generation} returns instead of a change count while changes may go undetected. */
+    /** Indicates that interface changes cannot be detected reliably right now. Returned by {@link #generation}. */
     public static final long UNAVAILABLE = -1;
 
-    /** Matches events for a routing rule or an unreachable route, neither of which names an interface. */
+    /** Matches {@code ip monitor} events for routing rules and unreachable routes. These name no interface. */
     private static final Pattern ROUTING_EVENT = Pattern.compile("^(?:Deleted )?(?:\\d+:\tfrom |unreachable ).*");
 
     /** Matches events for a global-scope address on any interface. */
@@ -40,7 +40,10 @@ public final class LinkMonitor {
         listener = newListener;
     }
 
-    /** Counts the changes to the overlay interfaces, or returns {@link #UNAVAILABLE}. Starts the monitor. */
+    /**
+     * Returns the number of changes to the WireGuard interfaces so far. {@link #UNAVAILABLE} if the monitor is not
+     * ready. Starts the monitor if necessary.
+     */
     long generation() {
         Process current = process.running();
         if (current == null) {
@@ -52,7 +55,10 @@ public final class LinkMonitor {
         return subscribed ? linkChanges.get() : UNAVAILABLE;
     }
 
-    /** Returns the change counter for routing rules and unreachable routes. Does not start the monitor. */
+    /**
+     * Returns a counter of routing changes. It covers policy rules and routes of type {@code unreachable}. Does not
+     * start the monitor.
+     */
     public long routingGeneration() {
         return process.running() != null && subscribed ? routingChanges.get() : UNAVAILABLE;
     }

@@ -14,7 +14,7 @@ public final class LinkStateCache {
     /** The maximum age of the cached interface state, in case {@link LinkMonitor} misses a change. */
     public static final long MAX_AGE_NANOS = Duration.ofMinutes(5).toNanos();
 
-    /** The number of reads after which {@link LinkMonitor} is started, so that short CLI commands avoid it. */
+    /** The number of reads before {@link LinkMonitor} starts. Short-lived CLI commands never reach this number. */
     private static final int READS_BEFORE_MONITORING = 3;
 
     private final Iproute2Client iproute;
@@ -23,7 +23,7 @@ public final class LinkStateCache {
     private @Nullable CacheEntry cached;
     private int reads;
 
-    /** The cached interface state, with the {@link LinkMonitor} change count from before the state was read. */
+    /** Cached interface state. {@code generation} is the {@link LinkMonitor} change count before the read. */
     private record CacheEntry(Map<String, Iproute2Client.LinkSnapshot> snapshots, long generation, long readNanos) {}
 
     public LinkStateCache(Iproute2Client iproute, LinkMonitor monitor, List<String> names) {
@@ -58,7 +58,10 @@ public final class LinkStateCache {
         return entry == null ? get() : entry.snapshots();
     }
 
-    /** Invalidates the cache after a change by this process, which the monitor may report late. */
+    /**
+     * Discards the cached interface state. Call this after changing an interface, because {@code ip monitor} may report
+     * the change late.
+     */
     public void invalidate() {
         cached = null;
     }

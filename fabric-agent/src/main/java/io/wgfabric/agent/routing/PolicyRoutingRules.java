@@ -57,7 +57,7 @@ public final class PolicyRoutingRules {
     /** The routing table for default routes through an exit node. */
     static final int EXIT_TABLE = 5182;
 
-    /** The priority of the agent's first routing rule, ahead of strongSwan's 220 and Tailscale's 5210. */
+    /** The priority of the agent's first routing rule. It precedes strongSwan's 220 and Tailscale's 5210. */
     private static final int PREF_WIREGUARD_BYPASS = 181;
 
     private static final int PREF_OVERLAY_SOURCE = 182;
@@ -146,7 +146,10 @@ public final class PolicyRoutingRules {
             return new RoutingState(rules, unreachable, foreignRules);
         }
 
-        /** Returns the {@code ip} commands that move back other programs' rules that the kernel put before ours. */
+        /**
+         * Returns {@code ip} commands that reorder other programs' routing rules. Those rules end up after the agent's
+         * rules.
+         */
         private List<String> foreignRuleMoves() {
             int newPriority = foreignRules.stream()
                     .mapToInt(Rule::priority)
@@ -233,7 +236,7 @@ public final class PolicyRoutingRules {
         return runner.run(List.of("ip", "-force", v4 ? "-4" : "-6", "-batch", "-"), input);
     }
 
-    /** Returns the rule or route that an {@code ip} command changes, without the add or delete verb. */
+    /** Returns a key that identifies the rule or route in an {@code ip} command. It omits the add or delete verb. */
     private static String changeKey(String change) {
         return change.replaceFirst("^(rule|route) \\S+ ", "").replace(" protocol kernel", "");
     }

@@ -14,7 +14,7 @@ public final class LogBackoff {
         sinceNanos = nowNanos;
     }
 
-    /** Returns whether the message should be logged again and, if so, starts the next, longer delay. */
+    /** Returns whether it is time to log the message again. A true result starts the next, longer delay. */
     public boolean isDue(long nowNanos) {
         if (nowNanos - sinceNanos < delay.toNanos()) {
             return false;

@@ -37,12 +37,12 @@ public final class ProcessRunner {
     private static final List<String> SYSTEM_DIRECTORIES =
             List.of("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin");
 
-    /** Cached executable paths, because the agent looks some up in every reconcile pass. */
+    /** A cache of executable paths. The agent looks some up in every reconcile pass. */
     private static final Map<String, Path> PATH_CACHE = new ConcurrentHashMap<>();
 
     private final List<String> prefix;
 
-    /** Creates a runner that prepends {@code prefix}, e.g. {@code ip netns exec NAME}, to every command. */
+    /** Creates a runner that prepends a prefix such as {@code ip netns exec NAME} to every command. */
     public ProcessRunner(List<String> prefix) {
         this.prefix = List.copyOf(prefix);
     }
@@ -76,7 +76,10 @@ public final class ProcessRunner {
             return new String(stdout, StandardCharsets.UTF_8);
         }
 
-        /** Returns the last line of standard error or, if that is empty, of standard output. */
+        /**
+         * Returns the process's error message. That is the last line of standard error, or of standard output if
+         * standard error is empty.
+         */
         public String errorMessage() {
             String message = stderr.isBlank() ? text() : stderr;
             return message.lines()

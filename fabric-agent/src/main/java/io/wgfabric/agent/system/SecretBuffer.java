@@ -61,7 +61,7 @@ public final class SecretBuffer {
         return overflowed;
     }
 
-    /** Empties the buffer and returns its content, which the caller must zero, or null if it overflowed. */
+    /** Removes and returns the buffered bytes. The caller must zero them. Null if the buffer overflowed. */
     public synchronized byte @Nullable [] drain() {
         byte[] content = overflowed ? null : Arrays.copyOf(bytes, length);
         wipe();
@@ -73,7 +73,7 @@ public final class SecretBuffer {
         length = 0;
     }
 
-    /** Empties a buffer that must not have overflowed and returns its content, which the caller must zero. */
+    /** Removes and returns the buffer's content. The caller must zero it. Throws on an earlier overflow. */
     public byte[] drainOrThrow() {
         byte[] content = drain();
         if (content == null) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class SystemEventMonitor {
     private static final Logger LOGGER = System.getLogger(SystemEventMonitor.class.getName());
 
-    /** Shell code that kills the monitoring command when its standard input closes, as it does when the JVM exits. */
+    /** Shell code that kills the monitoring command when standard input closes. That happens when the JVM exits. */
     private static final String KILL_ON_STDIN_EOF = " & monitor=$!; read -r _; kill \"$monitor\"";
 
     private static final Duration MIN_RESTART_DELAY = Duration.ofMillis(500);
@@ -32,7 +32,10 @@ public final class SystemEventMonitor {
     private long startedNanos;
     private Duration restartDelay = MIN_RESTART_DELAY;
 
-    /** Prepares a shell command, whose output lines go to the listener on a separate thread once it is started. */
+    /**
+     * Creates a monitor for a shell command's output. Once started, it passes each line to the listener on a dedicated
+     * thread.
+     */
     public SystemEventMonitor(ProcessRunner runner, String command, Consumer<String> listener) {
         this.runner = runner;
         this.command = command;
@@ -45,7 +48,7 @@ public final class SystemEventMonitor {
         return current != null && current.isAlive() ? current : null;
     }
 
-    /** Starts the command, with exponential backoff if it keeps exiting. */
+    /** Starts the event monitoring subprocess. Restarts are limited by exponential backoff. */
     public void start() {
         long now = System.nanoTime();
         long elapsed = now - startedNanos;
@@ -77,7 +80,7 @@ public final class SystemEventMonitor {
                 listener.accept(line);
             }
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "Cannot read events from monitor ''{0}'': {1}", command, e.getMessage());
+            LOGGER.log(Level.DEBUG, "Cannot read system events from command ''{0}'': {1}", command, e.getMessage());
         }
         shell.destroy();
     }

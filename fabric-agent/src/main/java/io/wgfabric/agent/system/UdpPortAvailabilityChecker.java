@@ -9,7 +9,7 @@ public final class UdpPortAvailabilityChecker {
     private UdpPortAvailabilityChecker() {}
 
     /**
-     * Checks that the UDP ports of the main and spare WireGuard interfaces are available.
+     * Checks that the UDP ports of both WireGuard interfaces are available.
      *
      * @throws NetworkConfigException if one is in use; the message names the option that changes it
      */

@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Discovers the endpoints that this node advertises: its local addresses and the reflexive (NAT) endpoint of its
- * WireGuard port, as observed by managers. Performs no I/O; not thread-safe.
+ * Discovers the WireGuard endpoints that this node advertises. These are its local addresses and the reflexive (NAT)
+ * endpoint that managers observe. Performs no I/O; not thread-safe.
  */
 public final class EndpointDiscovery {
     /** The number of managers to ask for this node's public endpoint. Two reveal the NAT type (RFC 5780). */
@@ -21,7 +21,7 @@ public final class EndpointDiscovery {
     private @Nullable NodeEndpoints candidate;
     private int cursor;
 
-    /** Records the endpoint that a manager observed for this node. A null endpoint is ignored. */
+    /** Records this node's endpoint as seen by a manager. A null endpoint is ignored. */
     public void observe(String manager, @Nullable Endpoint endpoint) {
         if (endpoint == null || endpoint.equals(observations.get(manager))) {
             return;
@@ -33,7 +33,7 @@ public final class EndpointDiscovery {
         observations.put(manager, endpoint);
     }
 
-    /** Discards the endpoints observed by managers that are not in the given list. */
+    /** Keeps only the given managers' reports of this node's public endpoint. */
     public void retain(List<String> managers) {
         observations.keySet().retainAll(managers);
     }
@@ -42,7 +42,7 @@ public final class EndpointDiscovery {
         return !observations.isEmpty();
     }
 
-    /** Returns another manager to ask for this node's public endpoint, or empty if none is needed. */
+    /** Returns the next manager to ask for this node's public endpoint. Empty if no more answers are needed. */
     public Optional<String> nextManagerToQuery(List<String> managers, List<Address> localAddresses) {
         boolean behindNat =
                 observations.values().stream().anyMatch(observed -> !localAddresses.contains(observed.address()));
@@ -56,7 +56,7 @@ public final class EndpointDiscovery {
     }
 
     /**
-     * Returns the endpoints to report, if they differ from the published ones.
+     * Returns this node's endpoints if they differ from the published endpoints.
      *
      * @param detectNat whether to detect a NAT; false if the operator configured the advertised address
      * @return empty if nothing changed or the change was seen only once, which suppresses flapping
@@ -72,7 +72,10 @@ public final class EndpointDiscovery {
         return confirmed && !current.equals(published) ? Optional.of(current) : Optional.empty();
     }
 
-    /** Returns whether the next call to {@link #pollUpdate} would return an update if nothing else changed. */
+    /**
+     * Returns whether an endpoint change is waiting to be published. If nothing else changes, the next {@link
+     * #pollUpdate} returns it.
+     */
     public boolean hasPendingUpdate(NodeEndpoints published) {
         return candidate != null && !candidate.equals(published);
     }

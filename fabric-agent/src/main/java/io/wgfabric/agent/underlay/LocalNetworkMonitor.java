@@ -22,7 +22,7 @@ public final class LocalNetworkMonitor {
     private static final Path IPV4_SYSCTL = Path.of("/proc/sys/net/ipv4/conf");
     private static final Path IPV6_SYSCTL = Path.of("/proc/sys/net/ipv6/conf");
 
-    /** The number of nodes whose routes are looked up in each check for traffic that bypasses the overlay. */
+    /** The number of nodes examined per route leak check. A leak is traffic that bypasses the overlay. */
     private static final int LEAK_CHECK_BATCH = 4;
 
     private final @Nullable String interfaceName;
@@ -31,7 +31,7 @@ public final class LocalNetworkMonitor {
     private boolean warnedAboutIpv6;
     private String lastLeak = "";
     private int cursor;
-    private List<HostNetworks.PoolOverlap> overlaps = List.of();
+    private List<AttachedSubnets.PoolOverlap> overlaps = List.of();
 
     /** @param interfaceName the overlay interface, or null if the node has none, which disables monitoring */
     public LocalNetworkMonitor(@Nullable String interfaceName) {
@@ -47,7 +47,7 @@ public final class LocalNetworkMonitor {
             batch.add(nodes.get(Math.floorMod(cursor + i, nodes.size())).id());
         }
         String leak = hasHostInterface()
-                ? HostNetworks.findRouteLeak(netmap.filterMembers(member -> batch.contains(member.id())), self)
+                ? AttachedSubnets.findRouteLeak(netmap.filterMembers(member -> batch.contains(member.id())), self)
                         .orElse("")
                 : "";
         if (!leak.isEmpty() && !leak.equals(lastLeak)) {
@@ -62,27 +62,30 @@ public final class LocalNetworkMonitor {
             return;
         }
         Set<String> overlayInterfaces = WireGuardBackendFactory.allInterfaces(interfaceName);
-        List<HostNetworks.AttachedAddress> addresses = HostNetworks.attached();
-        attached = HostNetworks.networks(addresses, overlayInterfaces);
-        physicalNetworks = HostNetworks.physicalNetworks(addresses, overlayInterfaces);
-        List<HostNetworks.PoolOverlap> current = HostNetworks.overlaps(pools, addresses, overlayInterfaces);
-        for (String message : HostNetworks.describeChanges(overlaps, current)) {
+        List<AttachedSubnets.AttachedAddress> addresses = AttachedSubnets.attached();
+        attached = AttachedSubnets.networks(addresses, overlayInterfaces);
+        physicalNetworks = AttachedSubnets.physicalNetworks(addresses, overlayInterfaces);
+        List<AttachedSubnets.PoolOverlap> current = AttachedSubnets.overlaps(pools, addresses, overlayInterfaces);
+        for (String message : AttachedSubnets.describeChanges(overlaps, current)) {
             LOGGER.log(Level.WARNING, message);
         }
         overlaps = current;
     }
 
-    /** Returns whether the overlay interface exists on this host, as opposed to inside the application. */
+    /**
+     * Returns whether the WireGuard interface is a network device on this host. False if the tunnel runs inside the
+     * application.
+     */
     public boolean hasHostInterface() {
         return interfaceName != null && Files.exists(IPV4_SYSCTL.resolve(interfaceName));
     }
 
-    /** Returns the desired network without IPv6 if IPv6 is currently disabled on this host. */
+    /** Removes IPv6 from the desired WireGuard state if this host has IPv6 disabled. */
     public DesiredWireGuardState restrictToSupported(DesiredWireGuardState desired) {
         boolean needsIpv6 = !desired.addresses().stream().allMatch(Address::isV4);
         boolean ipv6Disabled = needsIpv6
                 && interfaceName != null
-                && HostNetworks.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackendFactory.allInterfaces(interfaceName));
+                && AttachedSubnets.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackendFactory.allInterfaces(interfaceName));
         if (ipv6Disabled && !warnedAboutIpv6) {
             String message = "IPv6 is disabled on this host (net.ipv6.conf.default.disable_ipv6);"
                     + " using only IPv4 on the overlay";
@@ -96,9 +99,9 @@ public final class LocalNetworkMonitor {
     public Set<Address> addresses() {
         Set<String> overlayInterfaces =
                 interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
-        return HostNetworks.attached().stream()
+        return AttachedSubnets.attached().stream()
                 .filter(entry -> !overlayInterfaces.contains(entry.interfaceName()))
-                .map(HostNetworks.AttachedAddress::address)
+                .map(AttachedSubnets.AttachedAddress::address)
                 .collect(Collectors.toUnmodifiableSet());
     }
 

@@ -25,7 +25,7 @@ public final class MtuCalculator {
         return mtu;
     }
 
-    /** Returns the MTU of the interface with this address, or 0 if there is none, such as while it is being removed. */
+    /** Returns the MTU of the interface with this address. Returns 0 if the interface is missing or being removed. */
     private static int linkMtu(Address address) {
         try {
             NetworkInterface link = NetworkInterface.getByInetAddress(address.toInetAddress());

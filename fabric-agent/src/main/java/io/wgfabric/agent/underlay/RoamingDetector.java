@@ -25,7 +25,7 @@ public final class RoamingDetector {
     private Map<NodeId, Address> managers = Map.of();
     private Instant announceUntil = Instant.MIN;
 
-    /** Records the underlay addresses of this host and the managers, and returns whether any has changed. */
+    /** Records the current underlay addresses of this host and the managers. Returns whether any address changed. */
     public boolean update(Set<Address> localAddresses, Map<NodeId, Address> managerAddresses, Instant now) {
         boolean moved = (addresses != null && !localAddresses.equals(addresses)) || hasManagerMoved(managerAddresses);
         addresses = localAddresses;
@@ -44,7 +44,7 @@ public final class RoamingDetector {
     }
 
     /**
-     * Returns changes that clear WireGuard's cached source address by setting each peer's endpoint to its current
+     * Returns changes that clear WireGuard's cached source addresses. Each change sets a peer's endpoint to its current
      * value. Without them, {@code wireguard-go} 0.0.20220316 (Debian 12) keeps using a removed address for about 15 s
      * and sends nothing.
      */

@@ -92,7 +92,7 @@ public record DesiredWireGuardState(
         return slot == ObservedWireGuardState.MAIN ? main : spare;
     }
 
-    /** Returns the source address for a route to the prefix: this node's address of the same family. */
+    /** Returns the source address for a route to the prefix. That is this node's address in the same IP family. */
     @Nullable Address sourceFor(Prefix prefix) {
         for (Address address : addresses) {
             if (address.isV4() == prefix.isV4()) {

@@ -52,7 +52,10 @@ public final class HandshakePacer {
         this.selfId = selfId;
     }
 
-    /** Returns the desired network with keepalives disabled for peers whose first handshake must still wait. */
+    /**
+     * Limits the number of concurrent initial WireGuard handshakes. Peers that must wait have their keepalives
+     * disabled.
+     */
     public DesiredWireGuardState pace(DesiredWireGuardState desired, ObservedWireGuardState actual, Instant now) {
         Map<PeerOnInterface, Instant> nextStartTimes = new HashMap<>();
         List<DesiredPeer> candidates = new ArrayList<>();
@@ -84,7 +87,10 @@ public final class HandshakePacer {
                         .toList());
     }
 
-    /** Returns whether a peer's first handshake counts toward the concurrency limit. Probed paths do not. */
+    /**
+     * Returns whether a peer's first handshake is subject to the limit on concurrent handshakes. Probed paths are
+     * exempt.
+     */
     private static boolean isPaced(DesiredPeer peer) {
         return peer.initiator()
                 && peer.psk(peer.slot()) != null
@@ -99,7 +105,7 @@ public final class HandshakePacer {
     }
 
     /**
-     * Returns the changes that restart overdue initial handshakes.
+     * Returns the WireGuard configuration changes that retry stalled handshakes. Only initial handshakes are retried.
      *
      * @param desired the result of {@link #pace}
      * @param reader re-reads the interfaces, because a handshake may have completed in the meantime, and removing that

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Computes the changes between the actual and desired state of one WireGuard interface. */
 final class InterfaceDiff {
-    /** The temporary keepalive interval that triggers a handshake when a peer moves to another interface. */
+    /**
+     * The temporary keepalive interval used to trigger a WireGuard handshake. It is set when a peer moves to another
+     * interface.
+     */
     static final int HANDSHAKE_KEEPALIVE_SECONDS = 25;
 
     private final int slot;
@@ -36,7 +39,7 @@ final class InterfaceDiff {
             DesiredWireGuardState desired,
             InterfaceKeyAndPort key,
             ObservedInterface actual,
-            PeerInterfaceAssignment assignment,
+            PeerInterfaceSelector assignment,
             Instant now) {
         this.slot = slot;
         this.desired = desired;
@@ -55,11 +58,11 @@ final class InterfaceDiff {
     }
 
     /**
-     * Returns the PSK for a peer's entry, or null if the peer cannot be configured yet. A PSK is tied to the keys of
-     * both ends, so an entry keeps its PSK while the interface keeps its old key. It also keeps a PSK that this node no
-     * longer knows, to avoid breaking the tunnel.
+     * Returns the PSK to configure for a peer, or null if the peer cannot be configured yet. A PSK is tied to the keys
+     * of both ends, so an entry keeps its PSK while the interface keeps its old key. It also keeps a PSK that this node
+     * no longer knows, to avoid breaking the tunnel.
      */
-    private @Nullable PresharedKey selectPsk(DesiredPeer peer, PublicKey peerKey, PeerInterfaceAssignment assignment) {
+    private @Nullable PresharedKey selectPsk(DesiredPeer peer, PublicKey peerKey, PeerInterfaceSelector assignment) {
         PresharedKey desiredPsk = peer.psk(slot);
         ObservedPeer entry = rekeys ? null : actual.peers().get(peerKey);
         if (entry == null) {
@@ -71,7 +74,7 @@ final class InterfaceDiff {
     }
 
     private PeerConfig peerConfig(
-            DesiredPeer peer, PublicKey peerKey, PresharedKey psk, PeerInterfaceAssignment assignment) {
+            DesiredPeer peer, PublicKey peerKey, PresharedKey psk, PeerInterfaceSelector assignment) {
         if (!peer.initiator()) {
             return new PeerConfig(peerKey, peer.allowedIps(), null, 0, psk);
         }
@@ -87,8 +90,8 @@ final class InterfaceDiff {
     }
 
     /**
-     * Adds the changes that create and configure the network interface itself, as opposed to its peers. The port is
-     * bound last, when a failure is reported immediately, but before any peer can be contacted.
+     * Adds the changes that set up the network interface. Peers are handled separately. The port is bound last, when a
+     * failure is reported immediately, but before any peer can be contacted.
      */
     void setUpLink(List<WireGuardChange> changes) {
         if (!actual.exists()) {
@@ -182,7 +185,7 @@ final class InterfaceDiff {
                 slot, key.privateKey(), key.listenPort(), List.copyOf(desiredPeers.values()));
     }
 
-    /** Removes WireGuard peers whose allowed IPs no longer belong to any node. */
+    /** Removes WireGuard peers that match no current node. Peers are matched by their allowed IPs. */
     void removeUnknownPeers(List<WireGuardChange> changes) {
         Set<Prefix> memberPrefixes = new HashSet<>();
         desired.peers().forEach(peer -> memberPrefixes.addAll(peer.allowedIps()));

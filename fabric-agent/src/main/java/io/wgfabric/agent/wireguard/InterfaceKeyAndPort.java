@@ -14,7 +14,7 @@ public record InterfaceKeyAndPort(PrivateKey privateKey, int listenPort, boolean
         }
     }
 
-    /** Creates an interface key that replaces the current key only after all peers have stopped using that one. */
+    /** Creates an instance with {@code force} set to false. The key is installed only once no peer uses the old one. */
     public InterfaceKeyAndPort(PrivateKey privateKey, int listenPort) {
         this(privateKey, listenPort, false);
     }

@@ -3,15 +3,17 @@ package io.wgfabric.agent.wireguard;
 import io.wgfabric.api.net.PublicKey;
 import java.util.Set;
 
-/** The observed state of this node's WireGuard interfaces: the main one and, during a key rotation, the spare. */
+/** The observed state of this node's WireGuard interfaces. The spare exists only during a key rotation. */
 public record ObservedWireGuardState(ObservedInterface main, ObservedInterface spare) {
-    /** The index of the main WireGuard interface, which carries all traffic outside key rotations. It always exists. */
+    /**
+     * The index of the main WireGuard interface. It always exists, and carries all traffic except during key rotations.
+     */
     public static final int MAIN = 0;
 
-    /** The index of the spare WireGuard interface, which exists only during a key rotation. */
+    /** The index of the node's second (spare) WireGuard interface. It exists only during a key rotation. */
     public static final int SPARE = 1;
 
-    /** Returns the state of the WireGuard interface with index {@link #MAIN} or {@link #SPARE}. */
+    /** Returns the state of one of the node's two WireGuard interfaces, {@link #MAIN} or {@link #SPARE}. */
     public ObservedInterface slot(int slot) {
         return slot == MAIN ? main : spare;
     }

@@ -18,7 +18,7 @@ public record ReconcilePlan(List<WireGuardChange> changes, Set<String> pendingPe
         pendingPeers = Collections.unmodifiableSet(new TreeSet<>(pendingPeers));
     }
 
-    /** Returns whether the actual state equals the desired state: there are no changes and no pending peers. */
+    /** Returns whether the actual state equals the desired state. Then no changes or pending peers remain. */
     public boolean isConverged() {
         return changes.isEmpty() && pendingPeers.isEmpty();
     }

@@ -38,7 +38,7 @@ public final class Reconciler {
      * @param now the current time on the wall clock that produced the handshake times in {@code actual}
      */
     public static ReconcilePlan reconcile(DesiredWireGuardState desired, ObservedWireGuardState actual, Instant now) {
-        PeerInterfaceAssignment assignment = PeerInterfaceAssignment.decide(desired, actual, now);
+        PeerInterfaceSelector assignment = PeerInterfaceSelector.decide(desired, actual, now);
         List<InterfaceDiff> diffs = new ArrayList<>();
         diffs.add(new InterfaceDiff(MAIN, desired, desired.main(), actual.main(), assignment, now));
         InterfaceKeyAndPort spare = desired.spare();
@@ -62,14 +62,15 @@ public final class Reconciler {
     }
 
     /**
-     * Deletes the spare interface once it has no live session. Waiting for the last local migration is not enough,
-     * because the remote agent may have stopped before moving its own route. Only the remote end's packets keep such a
-     * session alive. A node that has left the cluster is removed immediately.
+     * Deletes the temporary WireGuard interface of a key rotation. It first waits until that interface has no live
+     * session. Waiting for the last local migration is not enough, because the remote agent may have stopped before
+     * moving its own route. Only the remote end's packets keep such a session alive. A node that has left the cluster
+     * is removed immediately.
      */
     private static void retireSpare(
             DesiredWireGuardState desired,
             ObservedInterface spare,
-            PeerInterfaceAssignment assignment,
+            PeerInterfaceSelector assignment,
             Instant now,
             List<WireGuardChange> changes) {
         Set<Prefix> memberPrefixes = new TreeSet<>();
@@ -92,13 +93,14 @@ public final class Reconciler {
     }
 
     /**
-     * Adds the route changes for the address pools, then for peers that move between WireGuard interfaces. A more
-     * specific route moves a peer to the spare interface, and removing it moves the peer back.
+     * Appends the required route changes to {@code changes}. They cover the overlay address pools and the peers
+     * affected by a key rotation. A more specific route moves a peer to the spare interface, and removing it moves the
+     * peer back.
      */
     private static void putRoutes(
             DesiredWireGuardState desired,
             ObservedWireGuardState actual,
-            PeerInterfaceAssignment assignment,
+            PeerInterfaceSelector assignment,
             List<WireGuardChange> changes) {
         Map<Prefix, IpRoute> desiredRoutes = poolRoutes(desired);
         desiredRoutes.forEach((prefix, route) -> {

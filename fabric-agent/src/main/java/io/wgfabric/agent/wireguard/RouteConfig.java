@@ -78,22 +78,25 @@ public record RouteConfig(
         return addresses.stream().anyMatch(address -> address.isV4() == v4);
     }
 
-    /** Returns the pools of one address family; empty if this node has no address in that family. */
+    /** Returns the IPv4 or IPv6 address pools. Empty if this node has no address in that family. */
     public List<Prefix> pools(boolean v4) {
         return filterByFamily(pools, v4);
     }
 
-    /** Returns other nodes' subnets of one address family; empty if this node has no address in that family. */
+    /** Returns the IPv4 or IPv6 subnets behind other nodes. Empty if this node has no address in that family. */
     public List<Prefix> remoteSubnets(boolean v4) {
         return filterByFamily(remoteSubnets, v4);
     }
 
-    /** Returns this node's subnets of one address family; empty if it has no address in that family. */
+    /** Returns this node's IPv4 or IPv6 subnets. Empty if the node has no address in that family. */
     public List<Prefix> localSubnets(boolean v4) {
         return filterByFamily(localSubnets, v4);
     }
 
-    /** Returns the directly attached subnets that lie within a pool and therefore bypass the overlay. */
+    /**
+     * Returns the host's local subnets that lie inside an overlay address pool. Traffic to these directly attached
+     * subnets bypasses the overlay.
+     */
     public List<Prefix> attachedSubnetsInPools(boolean v4) {
         return attachedSubnets.stream()
                 .filter(subnet -> pools(v4).stream()

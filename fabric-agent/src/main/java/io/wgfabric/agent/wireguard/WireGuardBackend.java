@@ -31,15 +31,15 @@ public interface WireGuardBackend {
     }
 
     /**
-     * Returns the main interface's traffic counters, which let an idle node skip {@link #read}. Empty if they are
-     * unknown or {@link #onChange} is not currently reporting changes.
+     * Returns the traffic counters of the main WireGuard interface. They let an idle node skip {@link #read}. Empty if
+     * they are unknown or {@link #onChange} is not currently reporting changes.
      */
     default Optional<InterfaceCounters> counters() {
         return Optional.empty();
     }
 
     /**
-     * Applies the changes in order, batching consecutive peer changes for one interface into a transaction.
+     * Applies the WireGuard changes in order. Consecutive peer changes for one interface form one transaction.
      *
      * @throws NetworkConfigException if a change fails; earlier changes stay applied and later ones are skipped. If the
      *     listen port is in use, a newly created interface is deleted again.
@@ -58,12 +58,16 @@ public interface WireGuardBackend {
     void tearDown();
 
     /**
-     * Sets the listener to call, on any thread, when the host's addresses or any interface state other than peers
-     * change. This lets the agent repair changes before its next scheduled pass. Notifications are best-effort.
+     * Sets the listener for changes to interfaces and host addresses. It lets the agent repair changes before its next
+     * scheduled pass. Changes to peers are not reported. The listener may be called on any thread. Notifications are
+     * best-effort.
      */
     default void onChange(Runnable listener) {}
 
-    /** Releases the resources that speed up {@link #read()}. Idempotent; the backend stays usable. */
+    /**
+     * Releases any helper resources that the backend holds. They only speed up {@link #read()}. Idempotent; the backend
+     * stays usable.
+     */
     default void release() {}
 
     /** Returns the WireGuard implementation's name and version, such as {@code kernel 1.0.0}. Thread-safe. */

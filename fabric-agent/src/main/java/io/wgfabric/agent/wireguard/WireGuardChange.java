@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 /** A single change that moves a WireGuard interface from its actual toward its desired state. */
 public sealed interface WireGuardChange {
 
-    /** Returns the index of the WireGuard interface to change: 0 for the main one, 1 for the spare. */
+    /**
+     * Returns the index of the WireGuard interface to change. 0 is the main interface; 1 is used during key rotation.
+     */
     int slot();
 
     /** A change to the network interface itself. */
@@ -162,7 +164,7 @@ public sealed interface WireGuardChange {
         }
     }
 
-    /** Replaces the allowed IPs of a peer, in order to remove some of them. */
+    /** Replaces the allowed IPs of a peer. Used when some allowed IPs must be removed. */
     record ReplaceAllowedIps(int slot, PublicKey key, Set<Prefix> allowedIps) implements PeerChange {
         public ReplaceAllowedIps {
             allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));

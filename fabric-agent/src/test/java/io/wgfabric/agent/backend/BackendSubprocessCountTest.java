@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests how many subprocesses the WireGuard backend starts to read and apply state with a cold cache. */
+/** Tests how many subprocesses the WireGuard backend starts. Covers reading and applying state with a cold cache. */
 @Timeout(180)
 @Tag("host")
 class BackendSubprocessCountTest {
@@ -52,7 +52,7 @@ class BackendSubprocessCountTest {
         return node;
     }
 
-    /** Returns the subprocesses that an action starts while the node's {@code ip monitor} is not running. */
+    /** Returns the subprocesses that an action starts. The node's {@code ip monitor} is stopped first. */
     private List<String> startedBy(Node node, Runnable action) throws IOException {
         node.backend().release();
         Files.deleteIfExists(commandLog());
@@ -129,7 +129,10 @@ class BackendSubprocessCountTest {
         assertEquals(new IpRoute(v6Prefix, node.v6), after.spare().routes().get(v6Prefix));
     }
 
-    /** When {@code ip} lists both address families together, it does not label the family of a default route. */
+    /**
+     * Tests the parsing of batched {@code ip} output. When it lists IPv4 and IPv6 together, it does not label the
+     * family of a default route.
+     */
     @Test
     void parsesBatchOutputPerInterfaceAndFamily() {
         String text = """

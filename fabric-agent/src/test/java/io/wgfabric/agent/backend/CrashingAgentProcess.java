@@ -14,14 +14,19 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.bouncycastle.math.ec.rfc7748.X25519;
 
-/** A subprocess that reconciles like the agent and halts after a given number of changes, to simulate a crash. */
+/**
+ * A subprocess that simulates an agent crash. It reconciles like the agent and halts after a given number of changes.
+ */
 final class CrashingAgentProcess {
     private static final int CRASH_EXIT_CODE = 137;
     private static final int TIMEOUT_SECONDS = 60;
 
     private CrashingAgentProcess() {}
 
-    /** Takes these arguments: interface, namespace, stage, the peer's underlay address, and the number of changes. */
+    /**
+     * Applies some WireGuard changes, then halts. Arguments: interface, namespace, key rotation stage, the peer's
+     * underlay address, and the number of changes.
+     */
     public static void main(String[] args) {
         WireGuardBackend backend = WireGuardBackendFactory.open(
                 args[0], KeyRotationStateFixture.keys(), List.of("ip", "netns", "exec", args[1]));

@@ -53,19 +53,26 @@ final class MeshColdStartBenchmark implements AutoCloseable {
     private final List<Node> nodes = new ArrayList<>();
     private final boolean paced;
 
-    /** The result of a benchmark run: how long pairs of nodes took to connect and the CPU time, in seconds. */
+    /** The result of a benchmark run. The connection times of node pairs and the CPU time are in seconds. */
     record Result(
             int pairs, int connected, double median, double p99, double max, double cpuSeconds, long handshakeBytes) {
         @Override
         public String toString() {
-            String format = "%d of %d pairs connected: median %.2f s, p99 %.2f s, max %.2f"
-                    + " s; WireGuard CPU time %.1f s, handshake traffic %d kB";
             return String.format(
-                    Locale.ROOT, format, connected, pairs, median, p99, max, cpuSeconds, handshakeBytes / 1000);
+                    Locale.ROOT,
+                    "%d of %d pairs connected: median %.2f s, p99 %.2f s, max %.2f s;"
+                            + " WireGuard CPU time %.1f s, handshake traffic %d kB",
+                    connected,
+                    pairs,
+                    median,
+                    p99,
+                    max,
+                    cpuSeconds,
+                    handshakeBytes / 1000);
         }
     }
 
-    /** A node with a minimal reconcile loop that does not re-read the link state. */
+    /** A benchmark node with a minimal reconcile loop. The loop never rereads the network interface's settings. */
     private final class Node {
         final int number;
         final String namespace;
@@ -199,7 +206,9 @@ final class MeshColdStartBenchmark implements AutoCloseable {
         }
     }
 
-    /** Starts all agents simultaneously with the full configuration and waits until all pairs are connected. */
+    /**
+     * Starts all agents simultaneously with the full configuration. Waits until every node is connected to all others.
+     */
     private Result start() throws Exception {
         double before = cpuSeconds();
         ScheduledExecutorService workers = Executors.newScheduledThreadPool(8);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Crashes the agent after each change of a key rotation on real WireGuard, and checks that it recovers. */
+/** Tests agent crash recovery during a key rotation. Uses real WireGuard and crashes after each change. */
 @Timeout(600)
 @Tag("host")
 class UserspaceCrashRecoveryTest {
@@ -57,7 +57,10 @@ class UserspaceCrashRecoveryTest {
         }
     }
 
-    /** Moves the agent to a key rotation stage, crashing it after each change, and returns the crash count. */
+    /**
+     * Tests an agent crash at every point of a key rotation stage. Each run crashes one configuration change later.
+     * Returns the number of crashes.
+     */
     private static int crashAfterEachChange(
             KeyRotationStateFixture stage, @Nullable KeyRotationStateFixture previous, Node node, Node peer)
             throws Exception {

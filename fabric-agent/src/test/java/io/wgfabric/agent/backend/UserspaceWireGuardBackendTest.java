@@ -99,7 +99,10 @@ class UserspaceWireGuardBackendTest {
                 "the removed peer should also be removed from the IPv4-only node");
     }
 
-    /** Simulates wireguard-go running out of inotify instances: it exits at once, which deletes the interface. */
+    /**
+     * Simulates a wireguard-go process that exits at startup. This happens when inotify instances run out, and it
+     * deletes the interface.
+     */
     @Test
     void failsFastIfProcessExitsImmediately(@TempDir Path tempDir) throws IOException {
         Path program = Files.writeString(tempDir.resolve("ends"), "#!/bin/sh\nexit 0\n");
@@ -114,7 +117,10 @@ class UserspaceWireGuardBackendTest {
         assertTrue(message.contains("fs.inotify.max_user_instances"), message);
     }
 
-    /** A new PSK applies only to the next handshake, so the two ends need not be updated simultaneously. */
+    /**
+     * Tests that changing a PSK loses no packets. A new PSK applies only to the next handshake, so the two ends need
+     * not be updated simultaneously.
+     */
     @Test
     void changesPskWithoutPacketLoss() {
         Node a = testbed.add("a");

@@ -51,7 +51,7 @@ public final class WireGuardTestbed implements AutoCloseable {
 
     private static final int BRIDGE_HOST_NUMBER = 254;
 
-    /** Long enough for WireGuard to renegotiate an unresponsive session (15 s) and to retry once. */
+    /** The timeout for waits in tests. It lets WireGuard renegotiate an unresponsive session (15 s) and retry once. */
     private static final Duration TIMEOUT = Duration.ofSeconds(45);
 
     private final ProcessRunner host = new ProcessRunner(List.of());
@@ -126,7 +126,10 @@ public final class WireGuardTestbed implements AutoCloseable {
         removed.add(node);
     }
 
-    /** Adds a second node, with the same listen port, to an existing node's namespace. It is not a peer of any node. */
+    /**
+     * Adds a second node to an existing node's network namespace. Both use the same listen port. The new node is not a
+     * peer of any node.
+     */
     Node addInSameNamespace(Node existing, String id) {
         Node node = new Node(id, 200, existing.namespace);
         removed.add(node);
@@ -153,7 +156,7 @@ public final class WireGuardTestbed implements AutoCloseable {
                 desired.addresses(), desired.pools(), List.of(), Set.of(), ports, Set.of(), Set.of(), false);
     }
 
-    /** Selects the WireGuard interface (main by default) that two nodes use for the tunnel between them. */
+    /** Selects the WireGuard interface for traffic between two nodes. The default is the main interface. */
     void setPairSlot(Node first, Node second, int slot) {
         pairSlots.put(pairKey(first, second), slot);
     }
@@ -162,7 +165,7 @@ public final class WireGuardTestbed implements AutoCloseable {
         return first.id.compareTo(second.id) < 0 ? first.id + second.id : second.id + first.id;
     }
 
-    /** Reconciles all nodes, responders before initiators, until all are converged in the same round. */
+    /** Reconciles all nodes repeatedly until none has changes left. Handshake responders go first. */
     public void converge() {
         Awaitility.await()
                 .atMost(TIMEOUT)
@@ -177,7 +180,10 @@ public final class WireGuardTestbed implements AutoCloseable {
                 });
     }
 
-    /** Reconciles all nodes and asserts that no changes remain, although handshakes may be pending. */
+    /**
+     * Applies the desired configuration on all nodes. Asserts that no changes remain, although handshakes may be
+     * pending.
+     */
     void applyAll() {
         nodes.forEach(Node::reconcile);
         nodes.forEach(node -> assertEquals(List.of(), node.reconcile().changes()));
@@ -188,7 +194,7 @@ public final class WireGuardTestbed implements AutoCloseable {
         run(node.namespace, "ip", "tuntap", "add", "dev", node.interfaceName, "mode", "tun");
     }
 
-    /** Returns a name for an interface that belongs to no node but is cleaned up with the testbed. */
+    /** Returns a name for an unrelated network interface. No node owns it, but the testbed cleans it up. */
     String foreignName() {
         return tag + "vpn";
     }
@@ -230,7 +236,7 @@ public final class WireGuardTestbed implements AutoCloseable {
 
         @Nullable InterfaceKeyAndPort spare;
 
-        /** The PSK that this node uses with all of its peers, or null to simulate a PSK that it has not received. */
+        /** The PSK that this node uses with all peers. Null simulates a PSK that has not arrived yet. */
         @Nullable PresharedKey psk = PresharedKey.NONE;
 
         /** The subnets that this node advertises to all other nodes. */
@@ -274,7 +280,7 @@ public final class WireGuardTestbed implements AutoCloseable {
             return reconcile(Instant.now());
         }
 
-        /** Reconciles the node at a future time when all idle sessions have expired. */
+        /** Reconciles the node as if all idle WireGuard sessions had expired. */
         void reconcileAfterSessionExpiry() {
             reconcile(Instant.now().plus(ObservedPeer.SESSION_LIFETIME).plusSeconds(1));
         }

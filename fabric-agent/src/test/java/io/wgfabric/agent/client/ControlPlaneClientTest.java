@@ -115,7 +115,10 @@ class ControlPlaneClientTest {
         }
     }
 
-    /** The fallback lets a node receive netmaps through the tunnel from a manager whose address has changed. */
+    /**
+     * Tests that the client falls back to a manager's overlay address. A node can thus still receive netmaps through
+     * the tunnel after the manager's address has changed.
+     */
     @Test
     void fallsBackToOverlayAddressesWhenUnderlayIsUnreachable() throws Exception {
         try (ServerSocket overlay = listen()) {

@@ -16,7 +16,7 @@ import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
@@ -70,7 +70,7 @@ final class DnsServerTest {
 
     /** Starts the hub's DNS server with a netmap of the given nodes. */
     private void start(DnsSettings dns, int... nodes) throws IOException {
-        NodeKeys keys = new NodeKeys(
+        NodePublicKeys keys = new NodePublicKeys(
                 PrivateKey.generate(new SecureRandom()).publicKey(),
                 PrivateKey.generate(new SecureRandom()).publicKey());
         NodeEndpoints underlay = new NodeEndpoints(List.of(Address.parse("192.0.2.9")), 51_820, 51_821);

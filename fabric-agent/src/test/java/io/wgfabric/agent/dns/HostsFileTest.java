@@ -16,7 +16,7 @@ import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.io.IOException;
@@ -56,7 +56,7 @@ class HostsFileTest {
 
     private static Member member(long id) {
         List<Address> overlay = addresses("10.9.0." + id, "fd09::" + id);
-        NodeKeys keys = new NodeKeys(testKey(2 * id), testKey(2 * id + 1));
+        NodePublicKeys keys = new NodePublicKeys(testKey(2 * id), testKey(2 * id + 1));
         NodeEndpoints endpoints = new NodeEndpoints(List.of(), 51820, 51821);
         return new Member(
                 NodeId.of(id),

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the firewall exceptions against a real firewalld, in a network namespace with a private D-Bus. Requires root,
- * firewalld and dbus-daemon.
+ * Tests the agent's firewall allow rules against a real firewalld. It runs in a network namespace with a private D-Bus.
+ * Requires root, firewalld and dbus-daemon.
  */
 @Tag("coexistence")
 class FirewalldTest {
@@ -64,8 +64,8 @@ class FirewalldTest {
                 assertFalse(
                         PacketFilterTest.canReach(client, server.v4, 5432),
                         "firewalld should block the port by default");
-                FirewallExceptions exceptions =
-                        new FirewallExceptions(WireGuardBackendFactory.interfaceNames(server.interfaceName), runner);
+                FirewallAllowRules exceptions =
+                        new FirewallAllowRules(WireGuardBackendFactory.interfaceNames(server.interfaceName), runner);
                 exceptions.apply(POOLS, false);
                 assertTrue(PacketFilterTest.canReach(client, server.v4, 5432));
                 assertTrue(PacketFilterTest.canReach(client, server.v6, 5432));
@@ -73,7 +73,7 @@ class FirewalldTest {
                 // A reload, as after a configuration change, discards firewalld's runtime settings.
                 assertTrue(runner.run("firewall-cmd", "--complete-reload").isSuccess());
                 trustUnderlay(runner);
-                new FirewallExceptions(WireGuardBackendFactory.interfaceNames(server.interfaceName), runner)
+                new FirewallAllowRules(WireGuardBackendFactory.interfaceNames(server.interfaceName), runner)
                         .apply(POOLS, false);
                 assertTrue(PacketFilterTest.canReach(client, server.v4, 5432));
 

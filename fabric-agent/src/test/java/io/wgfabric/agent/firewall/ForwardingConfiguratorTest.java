@@ -113,7 +113,10 @@ class ForwardingConfiguratorTest {
         assertFalse(rules.contains("ip6 saddr"), rules);
     }
 
-    /** The hub is attached to 192.168.7.0/24, but must not forward to it directly: another node advertises it. */
+    /**
+     * Verifies that a hub uses the overlay to reach another node's subnet. This holds even if the hub is directly
+     * attached to that subnet.
+     */
     @Test
     void hubForwardsToRemoteSubnetsOnlyThroughOverlay() {
         Config hub = new Config(true, prefixes("10.9.0.0/24"), prefixes("172.20.0.0/16"), prefixes("192.168.7.0/24"));
@@ -147,7 +150,7 @@ class ForwardingConfiguratorTest {
         assertEquals("1", Files.readString(v6));
     }
 
-    /** The configuration exercises every kind of forwarding rule. */
+    /** Checks that nft accepts a ruleset that contains every kind of forwarding rule. */
     @Test
     @Tag("host")
     void nftAcceptsGeneratedRules() throws IOException {
@@ -172,7 +175,10 @@ class ForwardingConfiguratorTest {
         }
     }
 
-    /** Simulates {@code systemctl reload nftables}, which flushes the rules while forwarding stays enabled. */
+    /**
+     * Tests that the agent restores flushed nftables rules. Simulates {@code systemctl reload nftables}, which flushes
+     * the rules while forwarding stays enabled.
+     */
     @Test
     @Tag("host")
     void restoresFlushedRulesAcrossAgentRestarts() throws IOException {

@@ -38,7 +38,7 @@ class OverlayTrafficLeakGuardTest {
                 .sum();
     }
 
-    /** The host's default route bypasses the overlay, as it would with a full-tunnel VPN. */
+    /** Verifies that overlay packets do not leak through the host's default route, such as another VPN's. */
     @Test
     void dropsOverlayPacketsOnOtherInterfaces() {
         assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");

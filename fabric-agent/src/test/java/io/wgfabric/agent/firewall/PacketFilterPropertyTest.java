@@ -205,9 +205,7 @@ class PacketFilterPropertyTest {
             return response.toString();
         }
 
-        /**
-         * Nothing listens, so a connection that passes the packet filter is refused and a dropped one gets no reply.
-         */
+        /** Returns whether the connection attempt passed the packet filter. If so, the closed port refuses it. */
         private static boolean isRefused(SocketChannel channel) throws IOException {
             try (channel) {
                 return channel.finishConnect();

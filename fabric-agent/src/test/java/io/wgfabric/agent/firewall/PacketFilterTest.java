@@ -166,7 +166,7 @@ class PacketFilterTest {
         }
     }
 
-    /** Verifies that an error in one nftables table is reported while it persists, regardless of other tables. */
+    /** Tests that errors are tracked separately for each nftables table. */
     @Test
     void tracksErrorsPerTable() {
         String validRules = "chain in { type filter hook input priority 0;\niifname \"none\" drop\n}\n";

@@ -15,7 +15,7 @@ import io.wgfabric.agent.wireguard.ObservedPeer;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -80,7 +80,7 @@ class PeerStatsTest {
     }
 
     private static Member member(long id) {
-        NodeKeys keys = new NodeKeys(testKey(id), testKey(id == 2 ? 1 : 100 + id));
+        NodePublicKeys keys = new NodePublicKeys(testKey(id), testKey(id == 2 ? 1 : 100 + id));
         return peerMember(id, keys, addresses("10.0.0." + id), addresses("192.0.2." + id), Instant.EPOCH, null);
     }
 

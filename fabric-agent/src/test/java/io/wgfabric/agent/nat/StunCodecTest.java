@@ -99,7 +99,10 @@ class StunCodecTest {
         assertEquals(44, response.length, "the response must have no fingerprint if the request has none");
     }
 
-    /** {@code turnutils_stunclient} and most other STUN clients send a request without attributes. */
+    /**
+     * Verifies that a request without attributes gets a response. Most STUN clients send such requests, including
+     * {@code turnutils_stunclient}.
+     */
     @Test
     void respondsToHeaderOnlyRequest() {
         byte[] bare = hex("000100002112a442b7e7a701bc34d686fa87dfae");

@@ -26,7 +26,7 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeEndpoints.ReflexiveCandidate;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -61,7 +61,7 @@ class PathSelectorTest {
                 new NodeName("n" + id),
                 role,
                 List.of(Address.parse("10.9.0." + id), Address.parse("fd00::" + id)),
-                new NodeKeys(key(2 * id), key(2 * id + 1)),
+                new NodePublicKeys(key(2 * id), key(2 * id + 1)),
                 new NodeEndpoints(addresses(address.split(" ")), 51820, 51821, reflexive),
                 START.minusSeconds(1000 - id),
                 role == Role.MGMT ? "m" + id + ".example.net:7443" : null,
@@ -91,7 +91,7 @@ class PathSelectorTest {
         return PublicKey.of(bytes);
     }
 
-    /** A node at one end of a tunnel, with its simulated interface state and its path selector. */
+    /** A simulated node that runs its own {@link PathSelector}. */
     private final class TestNode {
         private final PathSelector paths = new PathSelector();
         private final Member self;
@@ -288,7 +288,10 @@ class PathSelectorTest {
         direct(local.pathTo(moved));
     }
 
-    /** After a NAT reboots, the peer's new endpoint can arrive long before the old path is detected as dead. */
+    /**
+     * Tests the retry schedule for a lost direct path through a NAT. After a NAT reboots, the peer's new endpoint can
+     * arrive long before the old path is detected as dead.
+     */
     @Test
     void retriesLostNatPathImmediatelyThenEveryFifteenSeconds() {
         TestNode local = holePunchedNode();
@@ -390,7 +393,10 @@ class PathSelectorTest {
         direct(local.pathTo(other));
     }
 
-    /** The initiator of an idle tunnel pings periodically, and the responder notices when the pings stop. */
+    /**
+     * Tests that the failure of an idle tunnel is detected. One end pings periodically, and the other notices when the
+     * pings stop.
+     */
     @Test
     void detectsDeadIdlePathWithinFifteenSeconds() {
         Member other = member(6, Role.PEER, "192.0.2.6", null);
@@ -576,7 +582,10 @@ class PathSelectorTest {
                 "a spoke without a hub must have no path");
     }
 
-    /** If one end of a tunnel stopped using the hub before the other, its packets would be dropped in between. */
+    /**
+     * Tests that two nodes switch from a hub to a direct path at the same time. If one switched earlier, its packets
+     * would be dropped until the other followed.
+     */
     @Test
     void formerSpokesLeaveHubTogetherAfterHandshake() {
         TestNode spoke = new TestNode(left);
@@ -618,7 +627,7 @@ class PathSelectorTest {
                 new TestNode(hubA).hubPathTo(left, List.of(hubA, hubB, publicPeer, left)) instanceof PeerPath.Direct);
     }
 
-    /** Packets to an endpoint that is another node's overlay address would loop back into the tunnel. */
+    /** Another node's overlay address must not be used as an endpoint. Packets would loop back into the tunnel. */
     @Test
     void ignoresOverlayAddressOfAnotherNodeAsCandidate() {
         Member malicious = member(6, Role.PEER, "10.9.0.3 192.0.2.6", null);
@@ -628,7 +637,7 @@ class PathSelectorTest {
         assertEquals("192.0.2.6:51820", candidate.main().toString());
     }
 
-    /** Nodes report their own endpoints, so a malicious node could make its peers send packets to themselves. */
+    /** Tests that bogus endpoints advertised by a malicious node, such as 127.0.0.1, are never tried. */
     @Test
     void ignoresLoopbackMulticastAndOverlayCandidates() {
         Predicate<Address> isOverlay = Address.parse("10.9.0.4")::equals;

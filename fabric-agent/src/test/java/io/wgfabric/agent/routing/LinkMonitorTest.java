@@ -23,11 +23,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests interface monitoring and caching, using a wrapper script that logs every subprocess the backend starts. */
+/**
+ * Tests the monitoring and caching of network interface state. A wrapper script logs every subprocess that the
+ * WireGuard backend starts.
+ */
 @Timeout(120)
 @Tag("host")
 class LinkMonitorTest {
-    /** An agent runs about this many reconcile passes in a few seconds during a key rotation. */
+    /** The number of reconcile passes to run. An agent runs about this many within a few seconds of a key rotation. */
     private static final int PASSES = 50;
 
     @TempDir
@@ -70,7 +73,7 @@ class LinkMonitorTest {
         }
     }
 
-    /** Waits until {@link #PASSES} consecutive passes find no changes and start no subprocess. */
+    /** Waits until {@link #PASSES} reconcile passes in a row change nothing and start no subprocess. */
     private void awaitIdle() {
         await().until(() -> {
             int before = loggedCommands().size();

@@ -73,7 +73,10 @@ class PolicyRoutingRulesTest {
         assertEquals("rule add pref 5182 from all lookup 5182 protocol kernel", exit.get(exit.size() - 1));
     }
 
-    /** A full-tunnel wg-quick configuration adds two routing rules without an explicit priority. */
+    /**
+     * Tests that wg-quick's routing rules are moved after the agent's rules. For a full tunnel, wg-quick adds two rules
+     * without a priority.
+     */
     @Test
     void movesAutoPriorityRulesAfterOverlayRules() {
         String wgQuickRules = """
@@ -112,7 +115,10 @@ class PolicyRoutingRulesTest {
         assertEquals(List.of(), changes(RouteConfig.empty(Set.of(51820)), DEFAULT_RULES));
     }
 
-    /** The routing rules of another cluster on the same host are recognized by their WireGuard source port. */
+    /**
+     * Tests that the routing rules of another cluster on the same host are preserved. They are recognized by their
+     * WireGuard source port.
+     */
     @Test
     void preservesRulesOfAnotherCluster() {
         List<Prefix> pools = prefixes("10.8.0.0/16");
@@ -189,7 +195,10 @@ class PolicyRoutingRulesTest {
         }
     }
 
-    /** An operator approves a subnet route that contains the nodes' underlay addresses, such as 10.0.0.0/8. */
+    /**
+     * Verifies that a subnet route covering the underlay causes no routing loop. For example, an operator approves
+     * 10.0.0.0/8, which contains the nodes' underlay addresses.
+     */
     @Test
     @Tag("host")
     void subnetRouteCoveringUnderlayCausesNoRoutingLoop() {

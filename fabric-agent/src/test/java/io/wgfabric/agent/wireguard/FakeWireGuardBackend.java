@@ -15,8 +15,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory backend with WireGuard's semantics: each prefix has one owner, a new key ends all sessions, and a route
- * requires the link to be up. Changes that a real system would reject fail.
+ * An in-memory WireGuard backend for tests. As in WireGuard, each prefix has one owner, a new key ends all sessions,
+ * and a route requires the link to be up. Changes that a real system would reject fail.
  */
 public final class FakeWireGuardBackend
         implements WireGuardBackend, WireGuardChange.LinkVisitor, WireGuardChange.PeerVisitor {

@@ -51,7 +51,7 @@ class HandshakePacerTest {
         return retriesAt(initiator, handshake, handshake, millis);
     }
 
-    /** Returns how many handshakes are retried if a second read of the interface shows {@code laterHandshake}. */
+    /** Returns the number of handshake retries at a given time. The time is {@code millis} after the test's start. */
     private int retriesAt(
             boolean initiator, @Nullable Instant handshake, @Nullable Instant laterHandshake, long millis) {
         List<WireGuardChange> changes = pacer.retry(

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stages of a key rotation test, each defining the desired WireGuard state of a node and its peer. The keys are the
+ * The stages of a key rotation test. Each defines the desired WireGuard state of a node and its peer. The keys are the
  * same in every process.
  */
 public enum KeyRotationStateFixture {
@@ -38,7 +38,7 @@ public enum KeyRotationStateFixture {
         return key(number).publicKey();
     }
 
-    /** Returns the public keys of all nodes in all stages. */
+    /** Returns every public key that any node uses at any stage of the key rotation. */
     public static Set<PublicKey> keys() {
         return IntStream.range(0, KEY_COUNT)
                 .mapToObj(KeyRotationStateFixture::publicKey)
@@ -69,7 +69,7 @@ public enum KeyRotationStateFixture {
         return List.of(v4(number), Address.parse("fd77:1::" + number));
     }
 
-    /** Returns the desired state of the node under test, which has one real peer and several that do not exist. */
+    /** Returns the desired WireGuard state of the node under test. It has one real peer and several dummy peers. */
     public DesiredWireGuardState nodeState(Address peer) {
         boolean last = this == PEERS_CHANGED;
         List<DesiredPeer> peers = new ArrayList<>();
@@ -103,7 +103,7 @@ public enum KeyRotationStateFixture {
                 id, allowedIps(number), publicKey(key), null, ObservedWireGuardState.MAIN, true, endpoint, null, 0);
     }
 
-    /** Returns the desired state of the real peer, which is the responder. */
+    /** Returns the desired WireGuard state of the remote peer. That peer does not initiate handshakes. */
     public DesiredWireGuardState peerState() {
         @Nullable PublicKey spare = hasSpare() ? publicKey(1) : null;
         DesiredPeer node = new DesiredPeer(

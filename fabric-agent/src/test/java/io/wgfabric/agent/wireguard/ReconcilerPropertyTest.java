@@ -33,7 +33,7 @@ class ReconcilerPropertyTest {
     private static final int STEPS = 12;
     private static final int NODES = 6;
 
-    /** The maximum number of simulated agent restarts, far more than the changes in any plan. */
+    /** The maximum number of simulated agent restarts. The agent applies one change per restart. */
     private static final int MAX_RESTARTS = 200;
 
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
@@ -87,7 +87,7 @@ class ReconcilerPropertyTest {
         }
     }
 
-    /** Asserts that the agent converges even if it restarts after every change, so no two changes undo each other. */
+    /** Asserts that the agent reaches the desired state even if it is restarted after every single change. */
     private static void assertConvergesWithOneChangePerRestart(
             RandomScenario scenario, ObservedWireGuardState before, ObservedWireGuardState after, String context) {
         FakeWireGuardBackend backend = FakeWireGuardBackend.of(before);
@@ -145,7 +145,10 @@ class ReconcilerPropertyTest {
         }
     }
 
-    /** Asserts that a live session keeps its handshake time and endpoint if neither end's key changes. */
+    /**
+     * Asserts that reconciling preserves live WireGuard sessions. A session must keep its handshake time and endpoint
+     * unless either end's key changes.
+     */
     private static void assertSessionsSurvive(
             RandomScenario scenario, ObservedWireGuardState before, ObservedWireGuardState after, String context) {
         DesiredWireGuardState desired = scenario.desired();
@@ -167,8 +170,8 @@ class ReconcilerPropertyTest {
     }
 
     /**
-     * Asserts that a peer with a live session keeps one at every step. The exceptions are a key change on the interface
-     * where the peer stays, and a missing PSK that is not known.
+     * Asserts that no configuration change interrupts an established WireGuard session with a peer. The exceptions are
+     * a key change on the interface where the peer stays, and a missing PSK that is not known.
      */
     private static void assertConnectivityPreserved(
             RandomScenario scenario, ObservedWireGuardState before, ObservedWireGuardState during, String context) {
@@ -191,7 +194,8 @@ class ReconcilerPropertyTest {
     private static boolean isRekeyed(DesiredWireGuardState desired, ObservedWireGuardState before, int slot) {
         InterfaceKeyAndPort key = desired.slot(slot);
         return key == null
-                || !key.privateKey().publicKey().equals(before.slot(slot).publicKey());
+                || !Objects.equals(
+                        key.privateKey().publicKey(), before.slot(slot).publicKey());
     }
 
     private static @Nullable ObservedPeer entry(ObservedWireGuardState network, int slot, DesiredPeer peer) {
@@ -252,7 +256,9 @@ class ReconcilerPropertyTest {
         }
     }
 
-    /** Asserts that an obsolete WireGuard interface remains only while a cluster member has a live session on it. */
+    /**
+     * Asserts that an obsolete WireGuard interface is still in use. A cluster member must have a live session on it.
+     */
     private static void assertSpareIsDraining(
             DesiredWireGuardState desired, ObservedInterface slot, Instant now, String context) {
         assertTrue(slot.peers().values().stream().anyMatch(entry -> entry.isLive(now)), context);
@@ -325,7 +331,7 @@ class ReconcilerPropertyTest {
                             randomPsk()));
         }
 
-        /** Returns at random no PSK, one of two PSKs, or null for a PSK that is not yet known. */
+        /** Returns a random PSK setting. It is one of two keys, "no PSK", or null for "not yet known". */
         private @Nullable PresharedKey randomPsk() {
             int choice = random.nextInt(8);
             return choice == 0 ? null : testPsk(Math.max(0, choice - 5));

@@ -317,7 +317,10 @@ class ReconcilerTest {
         assertTrue(backend.read().main().peers().isEmpty());
     }
 
-    /** Simulates a node that has lost its stored PSKs and cannot reach a manager. */
+    /**
+     * Tests the handling of a peer whose PSK is unknown. This happens when a node has lost its stored PSKs and cannot
+     * reach a manager.
+     */
     @Test
     void keepsPeerWithUnknownPskOnlyIfEntryHasOne() {
         apply(network(MAIN, null, withPsks(0, testPsk(1), PresharedKey.NONE)));

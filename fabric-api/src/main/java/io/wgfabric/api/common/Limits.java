@@ -20,15 +20,15 @@ public final class Limits {
     public static final int MAX_NODES = 100_000;
     /** The maximum number of stored join tokens. At the limit, an unusable token without nodes is evicted. */
     public static final int MAX_TOKENS = 10_000;
-    /** The maximum use count of a join token that is not unlimited. */
+    /** The highest use limit that a join token can have. A token can also be unlimited. */
     public static final int MAX_TOKEN_USES = 1_000_000;
     /** The maximum lifetime of a join token. */
     public static final Duration MAX_TOKEN_TTL = Duration.ofDays(366);
     /** The minimum lifetime of a join token. */
     public static final Duration MIN_TOKEN_TTL = Duration.ofSeconds(1);
-    /** The number of most recent command outcomes that are always retained, to deduplicate retried requests. */
+    /** The minimum number of recent command results to retain. They are used to deduplicate retried requests. */
     public static final int MIN_RETAINED_OUTCOMES = 20_000;
-    /** The minimum time for which a command's result is retained, to deduplicate retried requests. */
+    /** The minimum time for which a command's result is retained. Stored results deduplicate retried requests. */
     public static final Duration OUTCOME_RETENTION = Duration.ofMinutes(1);
     /**
      * The maximum number of command outcomes that are retained to deduplicate retried requests. New commands are
@@ -39,7 +39,10 @@ public final class Limits {
     public static final int MAX_REMOVED_MANAGERS = 1_000;
     /** The maximum number of audit entries in the state. Older entries survive only in exports. */
     public static final int MAX_AUDIT_ENTRIES = 10_000;
-    /** The maximum number of entries in the audit log of automatic commands and nodes' own updates. */
+    /**
+     * The maximum number of audit entries kept for routine commands. These are automatic commands and updates that
+     * nodes make to themselves.
+     */
     public static final int MAX_ROUTINE_AUDIT_ENTRIES = 2_000;
     /** The delay before the address of a removed node can be allocated to another node. */
     public static final Duration ADDRESS_COOL_DOWN = Duration.ofHours(1);
@@ -58,7 +61,10 @@ public final class Limits {
 
     /** The maximum number of address reservations in a cluster. */
     public static final int MAX_RESERVATIONS = 100_000;
-    /** The number of released addresses above which allocation prefers them to never-used addresses. */
+    /**
+     * The number of released addresses above which they are reused. They then take precedence over never-used
+     * addresses.
+     */
     public static final int ADDRESS_REUSE_THRESHOLD = 100_000;
     /** The maximum number of subnet routes that a node can advertise. */
     public static final int MAX_ROUTES = 16;
@@ -66,10 +72,10 @@ public final class Limits {
     public static final Duration MIN_KEY_ROTATION_INTERVAL = Duration.ofSeconds(10);
     /** The maximum interval of automatic key rotation. */
     public static final Duration MAX_KEY_ROTATION_INTERVAL = Duration.ofDays(3660);
-    /** The maximum number of operators in a cluster. */
+    /** The maximum number of operator credentials (API accounts) in a cluster. */
     public static final int MAX_OPERATORS = 1_000;
 
-    /** The maximum number of PSKs that a node can fetch at once, chosen to fit the request size limit. */
+    /** The maximum number of PSKs that a node can fetch at once. It is chosen to fit the request size limit. */
     public static final int MAX_PSKS_PER_REQUEST = 256;
 
     /** The maximum number of rules in an access policy. */
@@ -87,13 +93,13 @@ public final class Limits {
     /** The maximum number of private domains with upstream DNS servers. */
     public static final int MAX_DNS_UPSTREAMS = 16;
 
-    /** The maximum number of devices in a cluster. Every gateway has a WireGuard peer entry for each device. */
+    /** The maximum number of agentless devices in a cluster. Every gateway has a WireGuard peer entry for each. */
     public static final int MAX_DEVICES = 2_000;
 
-    /** The maximum number of gateways in a cluster. */
+    /** The maximum number of gateways, the nodes through which WireGuard clients without an agent connect. */
     public static final int MAX_GATEWAYS = 16;
 
-    /** The maximum lifetime of a device that has an expiry. */
+    /** The maximum time to live of a device (a WireGuard client without an agent). */
     public static final Duration MAX_DEVICE_TTL = Duration.ofDays(3660);
 
     private Limits() {}

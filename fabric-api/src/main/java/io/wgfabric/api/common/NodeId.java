@@ -1,8 +1,8 @@
 package io.wgfabric.api.common;
 
 /**
- * The unique ID of a node: {@code n-} followed by 13 base32hex characters (RFC 4648 section 7) that encode 64 random or
- * derived bits. The ID of a removed node is never reused.
+ * The unique ID of a node. It is {@code n-} followed by 13 base32hex characters (RFC 4648 section 7) that encode 64
+ * random or derived bits. The ID of a removed node is never reused.
  */
 public record NodeId(String text) implements Comparable<NodeId> {
 

@@ -3,7 +3,7 @@ package io.wgfabric.api.common;
 import java.util.regex.Pattern;
 
 /**
- * The name of a node, unique within its cluster: a lower-case DNS label (RFC 1123 section 2.1) of at most 63
+ * The unique name of a node within its cluster. It is a lower-case DNS label (RFC 1123 section 2.1) of at most 63
  * characters. The constructor throws {@link IllegalArgumentException} for any other text.
  */
 public record NodeName(String text) implements Comparable<NodeName> {

@@ -12,7 +12,7 @@ public enum Role {
     DEVICE;
 
     /**
-     * Parses a role as returned by {@link #text}, also accepting {@code manager} for {@link #MGMT}.
+     * Parses a role name. Accepts the values of {@link #text}, and also {@code manager} for {@link #MGMT}.
      *
      * @throws IllegalArgumentException if the text is not a role
      */

@@ -3,8 +3,8 @@ package io.wgfabric.api.common;
 import java.util.Objects;
 
 /**
- * The version of the replicated state: an epoch, which each disaster recovery increments, and a revision. Versions are
- * ordered by epoch first, because a restored cluster resumes from the revision of its backup.
+ * The version of the replicated state. It consists of an epoch and a revision. Each disaster recovery increments the
+ * epoch. Versions are ordered by epoch first, because a restored cluster resumes from the revision of its backup.
  */
 public record StateVersion(long epoch, Revision revision) implements Comparable<StateVersion> {
     /** The lowest version, which sorts before the version of any real state. */

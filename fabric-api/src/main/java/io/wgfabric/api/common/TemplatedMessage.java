@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** A human-readable message whose template and arguments are kept apart, so that it can be reworded. */
+/** A human-readable message stored as a template plus arguments. This allows it to be reworded. */
 public final class TemplatedMessage {
     private final String template;
     private final List<Object> arguments;
@@ -24,7 +24,9 @@ public final class TemplatedMessage {
         return new TemplatedMessage(template, Arrays.stream(arguments).toList());
     }
 
-    /** Returns the text after applying {@code wording} to the template of this message and of each nested message. */
+    /**
+     * Formats this message as text. {@code wording} first rewrites each template, including those of nested messages.
+     */
     public String render(UnaryOperator<String> wording) {
         Object[] values = arguments.stream()
                 .map(argument -> argument instanceof TemplatedMessage nested ? nested.render(wording) : argument)

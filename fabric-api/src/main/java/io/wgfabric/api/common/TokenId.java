@@ -1,6 +1,6 @@
 package io.wgfabric.api.common;
 
-/** The non-secret ID of a join token: {@code t-} followed by 64 bits as 13 base32hex characters (RFC 4648). */
+/** The non-secret ID of a join token. It is {@code t-} followed by 64 bits as 13 base32hex characters (RFC 4648). */
 public record TokenId(String text) implements Comparable<TokenId> {
 
     public TokenId {

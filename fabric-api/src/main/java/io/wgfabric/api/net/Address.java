@@ -156,7 +156,10 @@ public final class Address implements Comparable<Address> {
         return toCompressedString();
     }
 
-    /** Formats an IPv6 address as in RFC 5952 section 4, with "::" for the first longest run of zero groups. */
+    /**
+     * Formats an IPv6 address in compressed form (RFC 5952 section 4). "::" replaces the first longest run of zero
+     * groups.
+     */
     private String toCompressedString() {
         int[] groups = new int[8];
         for (int i = 0; i < 8; i++) {

@@ -29,9 +29,9 @@ public record AddressStatus(
         LEASED,
         /** The address is reserved for a node name and not currently leased. */
         RESERVED,
-        /** The address is held for the node that joins with a particular token. */
+        /** The address is reserved for a join token. The node that joins with that token gets it. */
         HELD,
-        /** The address was released recently and is in its {@linkplain Limits#ADDRESS_COOL_DOWN cool-down}. */
+        /** The address was released recently and is not reused until {@link Limits#ADDRESS_COOL_DOWN} has passed. */
         RESTING,
         /** The address can be allocated to any node. */
         FREE

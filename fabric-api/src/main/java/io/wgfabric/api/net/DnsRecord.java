@@ -4,7 +4,7 @@ import io.wgfabric.api.common.NodeName;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A custom DNS record in the fabric's domain, in addition to the names of nodes.
+ * A custom DNS record in the cluster's domain, in addition to the names of nodes.
  *
  * <p>The state machine hashes this record's default {@code toString} into the replicated state, so the names of the
  * record and its components must not change.

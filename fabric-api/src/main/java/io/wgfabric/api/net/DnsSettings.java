@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The DNS settings of a fabric: its domain, custom records and upstream servers. Immutable.
+ * The DNS settings of a cluster: its domain, custom records and upstream servers. Immutable.
  *
  * @param domain the suffix of every name: lower case, at most 128 characters, without a leading or trailing dot
  * @param records the custom records, in the order in which they were added

@@ -67,7 +67,7 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
         return length <= other.length && contains(other.address);
     }
 
-    /** Returns, in sorted order, the distinct prefixes that are not contained in another of the given prefixes. */
+    /** Returns the given prefixes without the nested ones. The result is sorted and has no duplicates. */
     public static List<Prefix> outermost(Collection<Prefix> prefixes) {
         List<Prefix> outermost = new ArrayList<>();
         for (Prefix prefix : new TreeSet<>(prefixes)) {

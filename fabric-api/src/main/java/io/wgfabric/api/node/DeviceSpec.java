@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameters for adding a device, a WireGuard client without an agent, as a {@link Node}.
+ * The parameters for adding a WireGuard client that runs no agent. Such a device becomes a {@link Node}.
  *
  * @param addresses the device's existing addresses, at most one per family; empty to allocate one of each family
  * @param routes the subnet routes of the device, which are approved immediately

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * @param addresses the shared overlay addresses, at most one per family; the first also serves DNS
  */
 public record GatewaySettings(PublicKey key, String host, int port, List<Address> addresses) {
-    /** The default UDP port on which gateways listen for devices. */
+    /** The default UDP port on which gateway nodes listen for WireGuard clients that have no agent. */
     public static final int DEFAULT_PORT = 51_822;
 
     /** The node name under which the gateways' shared overlay addresses are reserved. No node can use it. */

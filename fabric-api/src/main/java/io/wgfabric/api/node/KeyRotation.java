@@ -4,9 +4,9 @@ import io.wgfabric.api.common.Revision;
 import java.time.Instant;
 
 /**
- * An in-progress rotation of a node's WireGuard keys, which uses a spare interface to avoid packet loss. It replaces
- * the keys of both interfaces. All pairs normally use the main interface. The rotating node passes through these
- * phases:
+ * An in-progress rotation of a node's WireGuard keys. A second (spare) interface avoids packet loss. The rotation
+ * replaces the keys of both interfaces. All pairs normally use the main interface. The rotating node passes through
+ * these phases:
  *
  * <ol>
  *   <li>{@link Phase#WAITING}: another rotation is in progress. All waiting rotations start as one batch.
@@ -35,12 +35,12 @@ public record KeyRotation(Phase phase, Instant began, Revision since) {
         MOVE_BACK
     }
 
-    /** Returns whether the rotating node's tunnels should use the spare WireGuard interface in this phase. */
+    /** Returns whether the rotating node should send traffic over its second (spare) WireGuard interface. */
     public boolean isOnSpare() {
         return phase == Phase.MOVE_OUT || phase == Phase.REKEY_MAIN;
     }
 
-    /** Returns whether other nodes need their spare WireGuard interface in this phase of the key rotation. */
+    /** Returns whether other nodes currently need their second (spare) WireGuard interface for this rotation. */
     public boolean usesSpare() {
         return isOnSpare() || phase == Phase.MOVE_BACK;
     }

@@ -5,7 +5,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The REST API and Raft addresses that a manager advertises, with its feature level and public key.
+ * The connection details that a manager advertises.
  *
  * @param api the {@code HOST:PORT} of its REST API
  * @param replication the {@code HOST:PORT} for Raft replication
@@ -39,7 +39,10 @@ public record ManagerEndpoints(
         }
     }
 
-    /** Creates the endpoints of a manager that supports only the commands of the first release. */
+    /**
+     * Creates a manager's endpoints with the lowest compatibility version. Such a manager supports only the commands of
+     * the first release.
+     */
     public ManagerEndpoints(String api, String replication) {
         this(api, replication, null, null);
     }

@@ -43,7 +43,7 @@ public record Node(
             boolean ephemeral,
             @Nullable Duration grace,
             @Nullable Duration ttl) {
-        /** Creates the enrollment of a node that does not expire. */
+        /** Creates a node's enrollment record with no expiry time. */
         public Enrollment(
                 Role role,
                 List<Address> addresses,
@@ -76,7 +76,7 @@ public record Node(
      * @param rotation the rotation in progress, or null
      */
     public record KeyState(
-            NodeKeys keys,
+            NodePublicKeys keys,
             @Nullable Instant since,
             @Nullable KeyRotation rotation) {}
 
@@ -148,12 +148,12 @@ public record Node(
         return !connectivity.endpoints.addresses().isEmpty() && (configured == null ? isManager() : configured);
     }
 
-    /** Returns whether this node is a manager, a hub or a subnet router, and therefore serves other nodes. */
+    /** Returns whether this node is a manager, a hub or a subnet router. Such nodes serve other nodes. */
     public boolean isRouter() {
         return isManager() || isHub() || !routing().approved().isEmpty();
     }
 
-    /** Returns the time from which the age of this node's keys is measured. */
+    /** Returns when this node's keys became valid. Their age is measured from this time. */
     public Instant keysValidSince() {
         return keyState.since == null ? enrollment.joined : keyState.since;
     }
@@ -182,7 +182,7 @@ public record Node(
         return status.state;
     }
 
-    public NodeKeys keys() {
+    public NodePublicKeys keys() {
         return keyState.keys;
     }
 
@@ -198,7 +198,7 @@ public record Node(
         return connectivity.services;
     }
 
-    /** Returns a copy with the given lifecycle state, which expires at {@code until} unless that is null. */
+    /** Returns a copy with the given lifecycle state. The state expires at {@code until}, or never if that is null. */
     public Node withState(State state, Instant since, String cause, @Nullable Instant until, Actor by) {
         return new Node(id, name, tags, enrollment, new Status(state, since, cause, until, by), keyState, connectivity);
     }
@@ -216,7 +216,7 @@ public record Node(
                 id, name, tags, enrollment, status, new KeyState(keys(), keyState.since, rotation), connectivity);
     }
 
-    public Node withKeys(NodeKeys keys, @Nullable Instant since) {
+    public Node withKeys(NodePublicKeys keys, @Nullable Instant since) {
         return new Node(id, name, tags, enrollment, status, new KeyState(keys, since, rotation()), connectivity);
     }
 

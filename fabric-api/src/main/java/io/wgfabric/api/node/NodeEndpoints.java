@@ -36,7 +36,7 @@ public record NodeEndpoints(
         }
     }
 
-    /** The endpoints of a device, which advertises no addresses. The ports are placeholders. */
+    /** An empty set of endpoints. It is used for WireGuard clients that run no agent. The ports are placeholders. */
     public static final NodeEndpoints NONE = new NodeEndpoints(List.of(), 51_820, 51_821);
 
     public NodeEndpoints {

@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The forwarding configuration of a node as a hub, subnet router or gateway. Immutable.
+ * A node's settings for forwarding traffic. They cover its roles as hub, subnet router and gateway. Immutable.
  *
  * @param hub whether the node forwards traffic between nodes that have no direct tunnel; null for the default, which is
  *     true for a manager and false for a peer
@@ -26,7 +26,7 @@ public record NodeRouting(
         @Nullable List<Prefix> standby,
         @Nullable NodeId gateway,
         @Nullable Boolean bypassed) {
-    /** The default configuration, with no routes and no explicit hub setting. */
+    /** The default routing configuration. It has no routes and no explicit hub setting. */
     public static final NodeRouting NONE = new NodeRouting(null, List.of(), List.of());
 
     public NodeRouting {
@@ -41,7 +41,10 @@ public record NodeRouting(
         }
     }
 
-    /** Creates a configuration without standby routes or a gateway. */
+    /**
+     * Creates routing settings without failover or gateway state. The node is the active router for all approved
+     * routes.
+     */
     public NodeRouting(@Nullable Boolean hub, List<Prefix> offered, List<Prefix> approved) {
         this(hub, offered, approved, null, null, null);
     }
@@ -56,7 +59,10 @@ public record NodeRouting(
                         .toList();
     }
 
-    /** Returns a copy in which this node is the active or a standby router for one of its approved routes. */
+    /**
+     * Returns a copy with this node's failover role for a subnet changed. The node becomes the active router if {@code
+     * active} is true, and a standby otherwise.
+     */
     public NodeRouting withActiveRoute(Prefix route, boolean active) {
         List<Prefix> activeBefore = activeRoutes();
         List<Prefix> standbyRoutes = approved.stream()

@@ -61,7 +61,7 @@ public record AccessPolicy(
     }
 
     /**
-     * Checks the policy's limits, groups and rules, and returns the first error as one line, or empty if the policy is
+     * Validates the policy's limits, groups and rules. Returns the first error as one line, or empty if the policy is
      * valid. Does not run the policy's tests.
      *
      * <p>The state machine hashes these messages into the replicated state, so changing them requires a new feature
@@ -100,9 +100,8 @@ public record AccessPolicy(
                         TemplatedMessage.of("a rule must have a source and a destination; use * for all nodes"));
             }
             if (rule.from().contains(PolicySelector.INTERNET)) {
-                return Optional.of(TemplatedMessage.of(
-                        "'internet' cannot be the source of a rule, because the fabric accepts no connections from"
-                                + " the internet"));
+                return Optional.of(TemplatedMessage.of("'internet' cannot be the source of a rule, because the overlay"
+                        + " network accepts no connections from the internet"));
             }
         }
         long selectorCount = rules.stream()

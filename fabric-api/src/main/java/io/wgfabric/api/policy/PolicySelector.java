@@ -86,7 +86,7 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
         }
     }
 
-    /** Creates the parse error. It omits the input, which could be a secret entered in the wrong field. */
+    /** Creates the exception for a malformed selector. It omits the input, which could be a misplaced secret. */
     private static IllegalArgumentException invalidFormat() {
         return new IllegalArgumentException(
                 "invalid selector: expected *, tag:NAME, node:NAME, role:manager, role:peer, role:device,"

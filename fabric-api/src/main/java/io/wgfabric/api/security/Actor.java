@@ -21,10 +21,10 @@ public record Actor(Kind kind, String id, String from) {
     }
 
     public enum Kind {
-        /** The fabric itself, for commands that the leader submits automatically. */
+        /** The cluster itself, for commands that the leader submits automatically. */
         SYSTEM,
         OPERATOR,
-        /** A manager, or any client that holds a manager's private key. */
+        /** A manager. Any client that holds a manager's private key counts as one. */
         MANAGER,
         PEER,
         /** The holder of a join token. */

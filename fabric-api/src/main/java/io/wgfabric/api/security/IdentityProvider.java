@@ -72,7 +72,7 @@ public record IdentityProvider(
         }
     }
 
-    /** Returns whether the URL uses HTTPS, or HTTP on a loopback address, and so cannot be intercepted. */
+    /** Returns whether a URL is safe from interception. It must use HTTPS, or HTTP on a loopback address. */
     public static boolean isSecureUrl(String url) {
         return SECURE_URL_PATTERN.matcher(url).matches();
     }

@@ -17,11 +17,12 @@ public record PresharedKeyState(int generation, boolean on) {
     public PresharedKeyState {
         if (generation < 0 || (on && generation == 0)) {
             throw new IllegalArgumentException(
-                    "PSK generation must not be negative, and must be at least 1 when PSKs are enabled");
+                    "PSK generation (the version number of the pre-shared keys) must not be negative,"
+                            + " and must be at least 1 when PSKs are enabled");
         }
     }
 
-    /** Returns the version (generation) of the PSK secret for new WireGuard keys, or 0 if PSKs are disabled. */
+    /** Returns the version of the secret from which new PSKs are derived. 0 if PSKs are disabled. */
     public int activeGeneration() {
         return on ? generation : 0;
     }

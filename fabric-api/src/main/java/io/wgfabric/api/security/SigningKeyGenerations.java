@@ -4,9 +4,9 @@ import java.time.Instant;
 import java.util.Objects;
 
 /**
- * The oldest trusted, active and newest versions (generations) of a signing key. Outside a rotation all three numbers
- * are equal. A rotation publishes a new generation, activates it, and then retires the old one, so at most two exist at
- * a time.
+ * The version numbers that track the rotation of a signing key. Each version is called a generation. Outside a rotation
+ * all three numbers are equal. A rotation publishes a new generation, activates it, and then retires the old one, so at
+ * most two exist at a time.
  *
  * @param oldest the oldest generation whose signatures are still trusted
  * @param used the active generation, which signs
@@ -21,8 +21,8 @@ public record SigningKeyGenerations(int oldest, int used, int newest, Instant si
         Objects.requireNonNull(since);
         if (oldest < 1 || used < oldest || newest < used || newest > oldest + 1) {
             throw new IllegalArgumentException(
-                    "invalid signing key generations: the oldest trusted version must be at least 1,"
-                            + " and the newest at most one higher; the version in use must be one of the two");
+                    "invalid signing key versions: expected 1 <= oldest <= used <= newest <= oldest + 1,"
+                            + " but got oldest=" + oldest + ", used=" + used + ", newest=" + newest);
         }
     }
 

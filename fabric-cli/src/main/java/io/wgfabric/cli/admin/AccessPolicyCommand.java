@@ -5,13 +5,13 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.core.wire.ApiResponses.PolicyImpact;
 import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
 import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.client.Response;
+import io.wgfabric.manager.client.ManagerResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -31,7 +31,7 @@ import tools.jackson.databind.JsonNode;
             "  fabric policy set policy.yaml",
             "  fabric policy explain web-1 db-1 tcp/5432",
         })
-@Subcommands({
+@LazySubcommands({
     AccessPolicyCommand.SetCommand.class,
     AccessPolicyCommand.ShowCommand.class,
     AccessPolicyCommand.TestCommand.class,
@@ -89,7 +89,7 @@ public final class AccessPolicyCommand {
         @Override
         protected void run() throws IOException {
             AccessPolicy policy = read(file);
-            Response<PolicyImpact> response = client.api().testPolicy(policy);
+            ManagerResponse<PolicyImpact> response = client.api().testPolicy(policy);
             List<String> failures = response.value().failures();
             String failureLines =
                     failures.stream().map(failure -> failure + "\n").collect(Collectors.joining());
@@ -108,7 +108,7 @@ public final class AccessPolicyCommand {
     static final class ShowCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            Response<PolicyResponse> response = client.api().getPolicy();
+            ManagerResponse<PolicyResponse> response = client.api().getPolicy();
             printer.print(response, active -> format(active, response.json().path("policy")));
         }
 
@@ -190,7 +190,7 @@ public final class AccessPolicyCommand {
         @Override
         protected void run() throws IOException {
             FabricClient api = client.api();
-            Response<List<PolicyVersionInfo>> history = api.listPolicyVersions();
+            ManagerResponse<List<PolicyVersionInfo>> history = api.listPolicyVersions();
             List<Integer> versions =
                     history.value().stream().map(PolicyVersionInfo::version).toList();
             int newest = versions.isEmpty() ? 0 : versions.get(versions.size() - 1);

@@ -48,8 +48,8 @@ public final class ApplyCommand extends AbstractApiCommand {
     @Option(
             names = "--secrets",
             paramLabel = "DIR",
-            description = "Directory for new join tokens and operator credential files, which"
-                    + " keeps them out of logs. Required if the plan creates any.")
+            description = "Directory in which to save new join tokens and operator credentials, so that "
+                    + "they stay out of logs. Required if applying the file creates any.")
     private @Nullable Path secretsDir;
 
     @Mixin
@@ -81,7 +81,7 @@ public final class ApplyCommand extends AbstractApiCommand {
                 } catch (FabricClientException | IOException e) {
                     String progress = completed + " of " + formatChangeCount(steps);
                     throw new IOException(
-                            "step '" + lines.get(completed) + "' failed after " + progress + ": " + e.getMessage()
+                            "change '" + lines.get(completed) + "' failed after " + progress + ": " + e.getMessage()
                                     + "; fix the problem and apply the file again",
                             e);
                 }
@@ -110,7 +110,8 @@ public final class ApplyCommand extends AbstractApiCommand {
     }
 
     /**
-     * Fails unless the caller is an admin and remains one under the new configuration. Applying it would stop midway.
+     * Checks that the caller is an admin under both the current and the new configuration. Otherwise, applying the
+     * configuration would stop midway.
      */
     private void requireRetainedAdmin(ClusterConfig desired) throws IOException {
         SessionInfo session = client.api().getSignInOptions().value().session();
@@ -122,8 +123,8 @@ public final class ApplyCommand extends AbstractApiCommand {
         if (session.operator() != null
                 && desired.operators() != null
                 && !admin.equals(desired.operators().get(name))) {
-            throw new IOException("this file would revoke " + name
-                    + ", the operator applying it; keep that operator as an admin, or apply the file as another admin");
+            throw new IOException("this file would revoke " + name + ", the credential you are using;"
+                    + " list it as an admin under 'operators', or apply the file as another admin");
         }
     }
 

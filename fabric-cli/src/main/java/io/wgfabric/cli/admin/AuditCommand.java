@@ -4,13 +4,13 @@ import io.wgfabric.api.AuditEntry;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.AbstractApiCommand;
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.core.AuditVerifier;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.ApiResponses.AuditPage;
 import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.Response;
+import io.wgfabric.manager.client.ManagerResponse;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -42,7 +42,7 @@ import tools.jackson.databind.node.ObjectNode;
             "  fabric audit export audit.jsonl",
             "  fabric audit --verify --file audit.jsonl"
         })
-@Subcommands(AuditCommand.ExportCommand.class)
+@LazySubcommands(AuditCommand.ExportCommand.class)
 public final class AuditCommand extends AbstractApiCommand {
     private static final long POLL_INTERVAL_MILLIS = 1_000;
 
@@ -54,8 +54,7 @@ public final class AuditCommand extends AbstractApiCommand {
 
     @Option(
             names = "--nodes",
-            description =
-                    "Read the separate log of changes that nodes made themselves, such as new endpoints and keys.")
+            description = "Show the separate audit log of changes made by nodes, such as new endpoints and keys.")
     private boolean nodeLog;
 
     @Option(
@@ -110,7 +109,7 @@ public final class AuditCommand extends AbstractApiCommand {
     }
 
     private void list() throws IOException {
-        Response<AuditPage> page = client.api().readAuditLog(nodeLog, after, limit);
+        ManagerResponse<AuditPage> page = client.api().readAuditLog(nodeLog, after, limit);
         printer.print(page.json().path("items"), () -> table(page.value().items(), printer.isWide()));
     }
 
@@ -185,7 +184,10 @@ public final class AuditCommand extends AbstractApiCommand {
         }
     }
 
-    /** Returns the number of the audit entry that precedes the last {@code limit} entries. */
+    /**
+     * Returns the cursor from which to read the last {@code limit} audit entries. It is the number of the entry before
+     * them.
+     */
     private long tailCursor() throws IOException {
         List<AuditEntry> items =
                 client.api().readAuditLog(nodeLog, null, limit).value().items();
@@ -229,7 +231,9 @@ public final class AuditCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "FILE", description = "Output file. Must not exist.")
         private Path file = Path.of("");
 
-        @Option(names = "--nodes", description = "Export the separate log of changes that nodes made themselves.")
+        @Option(
+                names = "--nodes",
+                description = "Export the audit log of changes made by nodes, such as new endpoints and keys.")
         private boolean nodeLog;
 
         @Option(

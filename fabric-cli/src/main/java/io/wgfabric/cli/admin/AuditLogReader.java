@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 import tools.jackson.core.JacksonException;
 
-/** Reads the audit log from the managers, page by page, or from an export file, and verifies each entry. */
+/** Reads and verifies audit log entries. They come from an export file, or from the managers in pages. */
 final class AuditLogReader {
     private static final int PAGE_SIZE = 1_000;
 

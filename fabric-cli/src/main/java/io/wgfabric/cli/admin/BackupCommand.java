@@ -52,12 +52,12 @@ public final class BackupCommand implements Callable<Integer> {
         Backup.Header header = Backup.parse(bytes).header();
         AtomicFiles.write(file, bytes);
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
-        out.println("Backup of cluster " + header.cluster() + ", epoch " + header.epoch() + ", revision "
-                + header.revision() + ": " + bytes.length + " bytes in " + file + ".");
+        out.println("Saved a backup of cluster " + header.cluster() + " to " + file + " (" + bytes.length
+                + " bytes, state revision " + header.revision() + ", recovery epoch " + header.epoch() + ").");
         out.println("State digest  " + header.digest().hex());
         out.println("Sealing key   " + header.sealedUnder());
         out.println();
-        out.println("Restoring this backup requires the sealing key. Copy sealing.key from any"
+        out.println("Restoring this backup requires its encryption key. Copy sealing.key from any"
                 + " manager's data directory and store it separately from the backup.");
         out.flush();
         return 0;

@@ -4,7 +4,7 @@ import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.CliContextStore;
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.manager.storage.OperatorCredentialFile;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -33,7 +33,7 @@ import tools.jackson.databind.node.ObjectNode;
             "  fabric context use berlin",
             "  fabric status --context paris          use another context for one command",
         })
-@Subcommands({
+@LazySubcommands({
     CliContextCommand.ListCommand.class,
     CliContextCommand.UseCommand.class,
     CliContextCommand.AddCommand.class,
@@ -105,11 +105,13 @@ public final class CliContextCommand {
 
     @Command(
             name = "add",
-            description = "Save a copy of an operator credential file as a context."
-                    + " The first context becomes the current one.",
+            description = "Save a copy of an operator credential file under a name (a "
+                    + "context). The first one saved becomes the default.",
             footer = "  fabric context add berlin --file operator.json")
     static final class AddCommand extends ContextSubcommand {
-        @Parameters(paramLabel = "NAME", description = "Context name, e.g. berlin. Allowed characters: a-z 0-9 . _ -")
+        @Parameters(
+                paramLabel = "NAME",
+                description = "Name for the saved credential, e.g. berlin." + " Allowed characters: a-z 0-9 . _ -")
         private String name = "";
 
         @Option(
@@ -134,7 +136,7 @@ public final class CliContextCommand {
     @Command(
             name = "remove",
             aliases = "rm",
-            description = "Remove a context and delete its copy of the credential file.",
+            description = "Delete a saved cluster credential (context). The original credential file is kept.",
             footer = "  fabric context remove berlin")
     static final class RemoveCommand extends ContextSubcommand {
         @Mixin
@@ -146,7 +148,7 @@ public final class CliContextCommand {
         @Override
         public Integer call() throws IOException {
             var unused = CliContextStore.forCurrentUser().require(name);
-            confirmation.require("Delete the credential of context " + name + "?");
+            confirmation.require("Delete the saved cluster credential " + name + "?");
             CliContextStore.forCurrentUser().remove(name);
             println("Removed context " + name + ".");
             return 0;

@@ -70,7 +70,7 @@ public record ClusterConfig(
                         .map(Operator.AccessLevel::parse)
                         .toList()
                         .contains(Operator.AccessLevel.ADMIN)) {
-            throw new IllegalArgumentException("at least one operator must be an admin");
+            throw new IllegalArgumentException("at least one credential under 'operators' must be an admin");
         }
     }
 
@@ -132,7 +132,8 @@ public record ClusterConfig(
     }
 
     /**
-     * The settings of a join token, which also identify it. Defaults: one use (0 is unlimited) and a TTL of one hour.
+     * A join token in the configuration file. It is matched to existing tokens by its settings. Defaults: one use (0 is
+     * unlimited) and a TTL of one hour.
      */
     record TokenConfig(
             String role,
@@ -188,7 +189,7 @@ public record ClusterConfig(
     private static void requireValues(JsonNode value, String path) {
         if (value.isNull()) {
             throw new IllegalArgumentException(
-                    path + " has no value; omit it, or use [], {} or none to set it to empty");
+                    path + " has no value; omit the field, or clear it explicitly with [], {} or 'none'");
         }
         value.properties().forEach(field -> requireValues(field.getValue(), path + "[\"" + field.getKey() + "\"]"));
         if (value.isArray()) {

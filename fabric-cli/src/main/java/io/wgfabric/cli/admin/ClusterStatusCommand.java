@@ -75,7 +75,7 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
         return out.append('\n').append(table).toString();
     }
 
-    /** Names the managers that must be upgraded before the cluster can enable newer features. */
+    /** Returns a hint that lists the outdated managers. They keep the cluster from enabling newer features. */
     private static String upgradeHint(List<ManagerInfo> managers) {
         int highest = managers.stream().mapToInt(ManagerInfo::supports).max().orElse(0);
         String outdated = managers.stream()

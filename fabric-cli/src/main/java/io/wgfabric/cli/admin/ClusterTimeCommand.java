@@ -3,20 +3,22 @@ package io.wgfabric.cli.admin;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.support.AbstractApiCommand;
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.core.wire.ApiResponses.SetTimeResponse;
 import io.wgfabric.core.wire.ClusterTimeInfo;
 import io.wgfabric.core.wire.StatusResponse;
-import io.wgfabric.manager.client.Response;
+import io.wgfabric.manager.client.ManagerResponse;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
-/** Implements {@code fabric time}, which manages the cluster-wide clock used to expire tokens and quarantines. */
+/**
+ * Implements the {@code fabric time} command. It manages the cluster-wide clock by which tokens and quarantines expire.
+ */
 @Command(
         name = "time",
         description = "Show or correct the cluster-wide clock by which tokens and quarantines expire.",
         footer = {"  fabric time show", "  fabric time set"})
-@Subcommands({ClusterTimeCommand.ShowCommand.class, ClusterTimeCommand.SetCommand.class})
+@LazySubcommands({ClusterTimeCommand.ShowCommand.class, ClusterTimeCommand.SetCommand.class})
 public final class ClusterTimeCommand {
 
     @Command(
@@ -26,7 +28,7 @@ public final class ClusterTimeCommand {
     static final class ShowCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            Response<StatusResponse> response = client.api().getStatus();
+            ManagerResponse<StatusResponse> response = client.api().getStatus();
             StatusResponse status = response.value();
             ClusterTimeInfo time = status.time();
             if (time == null) {
@@ -45,7 +47,7 @@ public final class ClusterTimeCommand {
             name = "set",
             description = {
                 "Reset the time stored in the cluster state to match the managers' clocks.",
-                "Tokens and quarantines that a wrong clock dated in the future start now"
+                "Tokens and quarantines that start in the future because of a wrong clock start now instead,"
                         + " and keep their duration. Requires the admin role."
             },
             footer = "  fabric time set")

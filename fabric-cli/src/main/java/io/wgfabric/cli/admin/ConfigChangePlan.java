@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The API requests that make a cluster match a configuration file, in dependency order. The access policy comes right
- * after the tags, so that it is active before any new route or token.
+ * The API requests that make a cluster match a configuration file. They are in dependency order. The access policy
+ * comes right after the tags, so that it is active before any new route or token.
  */
 final class ConfigChangePlan {
     /** One change to the cluster. Its text starts with {@code +} (add), {@code -} (remove) or {@code ~} (modify). */
@@ -88,7 +88,10 @@ final class ConfigChangePlan {
         return List.copyOf(notes);
     }
 
-    /** Returns the new access policy if its tests can run before any change is applied, and otherwise null. */
+    /**
+     * Returns the new access policy for testing before any change is applied. Null if there is none or if node tags
+     * must change first.
+     */
     @Nullable AccessPolicy testablePolicy() {
         return testablePolicy;
     }
@@ -140,7 +143,7 @@ final class ConfigChangePlan {
         }
     }
 
-    /** Plans making a node a hub, or the reverse. Hubs are added before the topology changes and removed afterwards. */
+    /** Plans enabling or disabling a node's hub role. Hubs are added before the topology changes and removed after. */
     private void planHub(String name, NodeConfig desired, boolean hub) {
         NodeInfo node = node(name);
         boolean manager = LiveClusterConfig.isManager(node);
@@ -170,7 +173,7 @@ final class ConfigChangePlan {
         }
     }
 
-    /** Plans all route removals before any addition, because two nodes may swap their routes. */
+    /** Plans the changes to subnet routes. Removals come before additions, because two nodes may swap routes. */
     private void planRoutes(SortedMap<String, NodeConfig> nodes) {
         List<Runnable> additions = new ArrayList<>();
         nodes.forEach((name, desired) -> {
@@ -224,7 +227,8 @@ final class ConfigChangePlan {
 
     private void addRecord(String name, String target) {
         if (new DnsRecord(new NodeName(name), target).address() == null && !live.nodes.containsKey(target)) {
-            notes.add("DNS record " + name + " is deferred until node " + target + " joins");
+            notes.add("DNS record " + name + " is skipped: node " + target
+                    + " has not joined yet; apply again once it has");
         } else {
             addRequest("+ record " + name + " " + target, api -> api.addDnsRecord(new NodeName(name), target));
         }
@@ -248,7 +252,7 @@ final class ConfigChangePlan {
                 .replaceAll("[\":]", "");
     }
 
-    /** Plans operator changes. A credential has a fixed role, so a role change replaces the credential. */
+    /** Plans the changes to operator credentials. Their role is fixed, so a role change replaces the credential. */
     private void planOperators(SortedMap<String, String> desired) {
         desired.forEach((name, role) -> {
             String currentRole = live.operators.get(name);

@@ -13,8 +13,8 @@ import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.NodeNameCompleter;
-import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.DeviceApiMessages.AddDeviceRequest;
 import io.wgfabric.core.wire.DeviceApiMessages.DeviceConfig;
@@ -23,7 +23,7 @@ import io.wgfabric.core.wire.DeviceApiMessages.GatewayList;
 import io.wgfabric.core.wire.DeviceApiMessages.SetGatewaysRequest;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.NodeInfo.DeviceState;
-import io.wgfabric.manager.client.Response;
+import io.wgfabric.manager.client.ManagerResponse;
 import io.wgfabric.manager.devices.DeviceConfigWriter;
 import io.wgfabric.manager.devices.DeviceConfigWriter.Platform;
 import io.wgfabric.manager.devices.QrImage;
@@ -49,7 +49,7 @@ import picocli.CommandLine.Parameters;
         name = "device",
         description = "Manage devices: phones, laptops and routers that run WireGuard without an agent.",
         footer = {"  fabric device add phone-1", "  fabric device list"})
-@Subcommands({
+@LazySubcommands({
     DeviceCommand.AddCommand.class,
     DeviceCommand.ListCommand.class,
     DeviceCommand.RemoveCommand.class,
@@ -111,12 +111,13 @@ public final class DeviceCommand {
                 names = "--route",
                 paramLabel = "CIDR",
                 split = ",",
-                description = "Subnet to route through the device, e.g. 192.168.7.0/24. Repeatable.")
+                description = "Subnet behind this WireGuard client, e.g. 192.168.7.0/24. Repeatable.")
         private List<String> routes = List.of();
 
         @Option(
                 names = "--standby",
-                description = "Make the device a failover router for subnets that another node already routes.")
+                description = "Make this WireGuard client a failover router for "
+                        + "subnets that another node already routes.")
         private boolean sameSite;
 
         @Option(
@@ -130,8 +131,9 @@ public final class DeviceCommand {
         protected void run() throws IOException {
             boolean scannable = publicKey == null && platform == Platform.ANY;
             if (qr && !scannable) {
-                throw new IllegalArgumentException("--qr cannot be combined with --public-key or --platform; a QR"
-                        + " code holds a complete configuration for the official apps");
+                throw new IllegalArgumentException(
+                        "--qr cannot be combined with --public-key or --platform: the QR code "
+                                + "must include the private key and is only for the official WireGuard apps");
             }
             List<Path> paths = outputPaths();
             PrivateKey privateKey = PrivateKey.generate(new SecureRandom());
@@ -186,8 +188,8 @@ public final class DeviceCommand {
             List<String> extensions = DeviceConfigWriter.extensions(platform);
             if (outputFile == null) {
                 if (extensions.size() > 1) {
-                    throw new IllegalArgumentException("this platform needs two files for its configuration;"
-                            + " specify the first one, e.g. --out fabric" + extensions.get(0));
+                    throw new IllegalArgumentException("the configuration for this --platform consists of two files;"
+                            + " name the first with --out, e.g. --out fabric" + extensions.get(0));
                 }
                 return List.of();
             }
@@ -210,7 +212,8 @@ public final class DeviceCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List devices. Use 'fabric node' to tag, rename or quarantine them.",
+            description =
+                    "List devices (agentless WireGuard clients). Use 'fabric node' to tag, rename or quarantine them.",
             footer = "  fabric device list")
     static final class ListCommand extends AbstractApiCommand {
         @Override
@@ -241,10 +244,10 @@ public final class DeviceCommand {
     @Command(
             name = "remove",
             aliases = "rm",
-            description = "Permanently remove a device and revoke the join token that it used.",
+            description = "Permanently remove an agentless WireGuard client and revoke the join token that it used.",
             footer = "  fabric device remove phone-1")
     static final class RemoveCommand extends AbstractApiCommand {
-        @Parameters(paramLabel = "DEVICE", description = "Device name or ID.")
+        @Parameters(paramLabel = "DEVICE", description = "Name or ID of the agentless device to remove.")
         private String device = "";
 
         @Option(names = "--keep-token", description = "Do not revoke the device's join token.")
@@ -256,7 +259,8 @@ public final class DeviceCommand {
         @Override
         protected void run() throws IOException {
             if (client.api().getNode(device).value().device() == null) {
-                throw new IllegalArgumentException(device + " is not a device; use 'fabric node remove'");
+                throw new IllegalArgumentException(
+                        device + " is a peer or manager, not an agentless device; use 'fabric node remove'");
             }
             confirmation.require("Permanently remove device " + device + "?");
             printer.print(
@@ -275,7 +279,8 @@ public final class DeviceCommand {
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
                 arity = "0..*",
-                description = "Nodes to use as the gateways for devices, or 'none'. Replaces the list.")
+                description =
+                        "Nodes that agentless WireGuard clients connect to, or 'none'. Replaces the current gateways.")
         private @Nullable List<String> nodes;
 
         @Option(
@@ -287,14 +292,14 @@ public final class DeviceCommand {
         @Option(
                 names = "--port",
                 paramLabel = "PORT",
-                description =
-                        "UDP port of the gateways, initially 51822. Changing it breaks existing device configurations.")
+                description = "UDP port on which the gateways accept WireGuard clients, initially 51822."
+                        + " Changing it breaks existing device configurations.")
         private @Nullable Integer port;
 
         @Option(
                 names = "--new-key",
-                description =
-                        "Replace a compromised gateway key. Every device must be updated with the new public key.")
+                description = "Replace the WireGuard key of the nodes that agentless devices connect to,"
+                        + " e.g. after a compromise. Every device must then be given the new public key.")
         private boolean newKey;
 
         @Mixin
@@ -303,9 +308,10 @@ public final class DeviceCommand {
         @Override
         protected void run() throws IOException {
             if (newKey) {
-                confirmation.require("Disconnect every device until its configuration has the new gateway key?");
+                confirmation.require("Replace the gateway key? Every agentless device is disconnected"
+                        + " until you put the new public key in its configuration.");
             }
-            Response<GatewayList> gateways = nodes == null && host == null && port == null && !newKey
+            ManagerResponse<GatewayList> gateways = nodes == null && host == null && port == null && !newKey
                     ? client.api().getGateways()
                     : client.api()
                             .setGateways(new SetGatewaysRequest(
@@ -317,7 +323,8 @@ public final class DeviceCommand {
     private static String formatGateways(GatewayList gateways) {
         GatewaySettings shared = gateways.shared();
         return shared == null
-                ? "No gateways yet; the managers become gateways when the first device is added.\n"
+                ? "No gateway nodes yet. When you add the first device"
+                        + " (WireGuard client), the managers become its gateways.\n"
                 : "Gateways     " + TableCellFormatter.join(gateways.nodes()) + "\nEndpoint     " + shared.endpoint()
                         + "\nPublic key   " + shared.key() + "\nDNS server   "
                         + shared.addresses().get(0) + "\n";
@@ -325,33 +332,37 @@ public final class DeviceCommand {
 
     @Command(
             name = "import",
-            description = "Migrate an existing WireGuard server into the cluster. Its"
-                    + " peers become devices and keep their configurations.",
+            description = "Migrate an existing WireGuard server into the cluster. Its clients are "
+                    + "added as agentless devices and keep their configuration files.",
             footer = "  fabric device import /etc/wireguard/wg0.conf --gateway gw-1")
     static final class ImportCommand extends AbstractApiCommand {
         private static final int MAX_BYTES = 4 << 20;
 
         private static final int BATCH_SIZE = 150;
 
-        @Parameters(paramLabel = "FILE", description = "The server's wg-quick or wg-easy configuration file.")
+        @Parameters(
+                paramLabel = "FILE",
+                description = "wg-quick or wg-easy configuration file of the WireGuard server to import.")
         private Path file = Path.of("");
 
         @Option(
                 names = "--gateway",
                 paramLabel = "NODE",
-                description = "Node that replaces the old WireGuard server. Repeatable. Default: the current gateways.")
+                description = "Node that replaces the old WireGuard server. Repeatable. Default: the "
+                        + "current gateways (the nodes that agentless devices connect to).")
         private @Nullable List<String> nodes;
 
         @Option(
                 names = "--host",
                 paramLabel = "HOST",
-                description = "Hostname or IP address that devices added later will connect to.")
+                description = "Hostname or IP address to use as the Endpoint in WireGuard "
+                        + "client configurations created after the import.")
         private @Nullable String host;
 
         @Option(
                 names = "--allow-no-exit-node",
-                description = "Import even if devices will lose internet access because the old"
-                        + " server provided it and the gateways are not exit nodes.")
+                description = "Import even if the gateways are not exit nodes. Devices that reached"
+                        + " the internet through the old WireGuard server lose that access.")
         private boolean noExit;
 
         @Override
@@ -362,18 +373,19 @@ public final class DeviceCommand {
             WgQuickServerConfig server =
                     WgQuickServerConfig.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
             int count = server.peers().size();
-            Response<GatewayList> response = importBatch(server, 0);
+            ManagerResponse<GatewayList> response = importBatch(server, 0);
             for (int imported = BATCH_SIZE; imported < count; imported += BATCH_SIZE) {
                 printer.note("Imported " + imported + " of " + count
                         + " peers. If the import fails, rerun the command to resume.");
                 importBatch(server, imported);
             }
-            String summary = "Imported " + count + " peers as devices. Stop the old server and forward its UDP port "
-                    + server.port() + " to a gateway.\n";
+            String summary = "Imported " + count
+                    + " WireGuard clients as devices. Stop the old WireGuard server and forward its UDP port "
+                    + server.port() + " to one of the gateway nodes above.\n";
             printer.print(response, gateways -> formatGateways(gateways) + summary);
         }
 
-        private Response<GatewayList> importBatch(WgQuickServerConfig server, int offset) throws IOException {
+        private ManagerResponse<GatewayList> importBatch(WgQuickServerConfig server, int offset) throws IOException {
             int end = Math.min(offset + BATCH_SIZE, server.peers().size());
             DeviceImportRequest request = new DeviceImportRequest(
                     new SetGatewaysRequest(nodes, host, server.port(), null),

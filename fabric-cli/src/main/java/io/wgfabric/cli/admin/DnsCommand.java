@@ -8,7 +8,7 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.AbstractApiCommand;
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.core.wire.ApiResponses.DnsNameInfo;
 import io.wgfabric.manager.client.FabricClient;
 import java.io.IOException;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
         name = "dns",
         description = "Manage DNS records, the cluster domain and upstream DNS servers.",
         footer = {"  fabric dns list", "  fabric dns add db A 10.120.0.9"})
-@Subcommands({
+@LazySubcommands({
     DnsCommand.ListCommand.class,
     DnsCommand.AddCommand.class,
     DnsCommand.RemoveCommand.class,

@@ -9,10 +9,10 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.AddressPoolOptions;
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.core.wire.AddressInfo;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.client.Response;
+import io.wgfabric.manager.client.ManagerResponse;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -29,7 +29,7 @@ import tools.jackson.databind.node.ObjectNode;
         name = "ipam",
         description = "Manage IP address pools and reservations.",
         footer = {"  fabric ipam list", "  fabric ipam reserve 10.120.0.9 --for db-1"})
-@Subcommands({
+@LazySubcommands({
     IpamCommand.ListCommand.class,
     IpamCommand.ReserveCommand.class,
     IpamCommand.ReleaseCommand.class,
@@ -46,8 +46,8 @@ public final class IpamCommand {
         @Override
         protected void run() throws IOException {
             FabricClient api = client.api();
-            Response<List<PoolUsage>> pools = api.listPools();
-            Response<List<AddressInfo>> addresses = api.listAddresses();
+            ManagerResponse<List<PoolUsage>> pools = api.listPools();
+            ManagerResponse<List<AddressInfo>> addresses = api.listAddresses();
             ObjectNode ipam = JsonNodeFactory.instance.objectNode();
             ipam.set("pools", pools.json());
             ipam.set("addresses", addresses.json());

@@ -32,7 +32,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** The current cluster configuration, fetched once from the managers for comparison with a {@link ClusterConfig}. */
+/** The current configuration of a running cluster. It is fetched once, for comparison with a {@link ClusterConfig}. */
 final class LiveClusterConfig {
     final List<Prefix> pools;
     final SortedMap<String, SortedSet<Address>> reservations = new TreeMap<>();

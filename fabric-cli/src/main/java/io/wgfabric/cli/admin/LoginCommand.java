@@ -63,7 +63,10 @@ final class LoginCommand implements Callable<Integer> {
                     "Cluster ID and CA fingerprint, used to verify the manager. Shown on the web UI's sign-in page.")
     private @Nullable String pin;
 
-    @Option(names = "--as", paramLabel = "NAME", description = "Name of the new context. Default: the cluster ID.")
+    @Option(
+            names = "--as",
+            paramLabel = "NAME",
+            description = "Name under which to save the credential, for use with --context. Default: the cluster ID.")
     private @Nullable String contextName;
 
     @Override

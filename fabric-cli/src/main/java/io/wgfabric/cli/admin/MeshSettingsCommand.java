@@ -4,11 +4,11 @@ import io.wgfabric.api.node.Topology;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.ApiResponses.MeshResponse;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.client.Response;
+import io.wgfabric.manager.client.ManagerResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
@@ -23,7 +23,7 @@ import picocli.CommandLine.TypeConversionException;
         name = "mesh",
         description = "Manage mesh settings: topology, automatic key rotation and pre-shared keys.",
         footer = {"  fabric mesh show", "  fabric mesh set --rotate-every 30d"})
-@Subcommands({MeshSettingsCommand.ShowCommand.class, MeshSettingsCommand.SetCommand.class})
+@LazySubcommands({MeshSettingsCommand.ShowCommand.class, MeshSettingsCommand.SetCommand.class})
 public final class MeshSettingsCommand {
     public static final class TopologyConverter implements ITypeConverter<Topology> {
         @Override
@@ -115,7 +115,7 @@ public final class MeshSettingsCommand {
                     MeshSettingsCommand::format);
         }
 
-        private Response<MeshResponse> updateSettings(FabricClient api) {
+        private ManagerResponse<MeshResponse> updateSettings(FabricClient api) {
             MeshResponse current = api.getMesh().value();
             String newTopology = topology == null ? current.topology() : topology.text();
             long seconds = rotateEvery == null

@@ -13,14 +13,14 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.WatchOption;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.NodeNameCompleter;
-import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.NodeInfo.DeviceState;
 import io.wgfabric.core.wire.NodeInfo.HeartbeatInfo;
 import io.wgfabric.core.wire.NodeInfo.RoutingInfo;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.client.Response;
+import io.wgfabric.manager.client.ManagerResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -55,7 +55,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
             "  fabric node list",
             "  fabric node quarantine web-1 --reason \"laptop lost\"",
         })
-@Subcommands({
+@LazySubcommands({
     NodeCommand.ListCommand.class,
     NodeCommand.ShowCommand.class,
     NodeCommand.ApproveCommand.class,
@@ -199,8 +199,8 @@ public final class NodeCommand {
 
     @Command(
             name = "readmit",
-            description = "Readmit nodes whose certificates expired too long ago to renew"
-                    + " automatically. They keep their names and addresses.",
+            description = "Readmit nodes that are locked out by a long-expired certificate. They "
+                    + "keep their names and addresses.",
             footer = {"  fabric node readmit web-1", "  fabric node readmit --all    after a long manager outage"})
     static final class ReadmitCommand extends AbstractApiCommand {
         @Parameters(
@@ -210,7 +210,9 @@ public final class NodeCommand {
                 description = "Node names or IDs.")
         private List<String> nodes = List.of();
 
-        @Option(names = "--all", description = "Let every offline peer renew its expired certificate.")
+        @Option(
+                names = "--all",
+                description = "Readmit all offline peers, so that they can renew their expired certificates.")
         private boolean all;
 
         @Override
@@ -222,7 +224,7 @@ public final class NodeCommand {
             ArrayNode json = JsonNodeFactory.instance.arrayNode();
             List<NodeInfo> renewed = new ArrayList<>();
             for (String node : all ? offlinePeerIds(api) : nodes) {
-                Response<NodeInfo> response = api.renewNode(node);
+                ManagerResponse<NodeInfo> response = api.renewNode(node);
                 json.add(response.json());
                 renewed.add(response.value());
             }
@@ -267,7 +269,10 @@ public final class NodeCommand {
 
     /** Rewrites {@code -TAG} arguments, which picocli would otherwise parse as options. */
     static final class TagRemovalPreprocessor implements IParameterPreprocessor {
-        /** Replaces the dash of a {@code -TAG} argument. Tags cannot contain a space. */
+        /**
+         * The placeholder for the dash in a {@code -TAG} argument. It keeps the argument from being parsed as an
+         * option. Tags cannot contain a space.
+         */
         static final String MARKER = " ";
 
         private static final Pattern REMOVAL = Pattern.compile("-[^-].*");
@@ -301,7 +306,7 @@ public final class NodeCommand {
         @Override
         protected void run() throws IOException {
             FabricClient api = client.api();
-            Response<NodeInfo> response = api.getNode(node);
+            ManagerResponse<NodeInfo> response = api.getNode(node);
             if (!changes.isEmpty()) {
                 SortedSet<String> tags =
                         new TreeSet<>(response.value().joining().tags());

@@ -4,7 +4,7 @@ import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.AbstractApiCommand;
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.manager.client.CreatedOperatorCredential;
@@ -28,7 +28,7 @@ import tools.jackson.databind.node.ObjectNode;
         name = "operator",
         description = "Create, list and revoke API credentials for operators, or sign in.",
         footer = "  fabric operator create alice --role operator --out alice.json")
-@Subcommands({
+@LazySubcommands({
     OperatorCommand.CreateCommand.class,
     OperatorCommand.ListCommand.class,
     OperatorCommand.RevokeCommand.class,
@@ -56,7 +56,9 @@ public final class OperatorCommand {
                 "  fabric operator create dashboard --role viewer",
             })
     static final class CreateCommand extends AbstractApiCommand {
-        @Parameters(paramLabel = "NAME", description = "Operator name, e.g. alice or dashboard.")
+        @Parameters(
+                paramLabel = "NAME",
+                description = "Name of the person or program that will use the credential, e.g. alice or dashboard.")
         private String name = "";
 
         @Option(
@@ -97,7 +99,10 @@ public final class OperatorCommand {
         }
     }
 
-    /** Creates an operator and writes its credential file, if given. Revokes the operator if the write fails. */
+    /**
+     * Creates an operator credential. Writes it to {@code outputFile} unless that is null. Revokes the operator if the
+     * write fails.
+     */
     static CreatedOperatorCredential create(
             FabricClient client, String name, AccessLevel access, @Nullable Path outputFile) throws IOException {
         CreatedOperatorCredential created = client.createOperator(name, access).value();
@@ -115,7 +120,7 @@ public final class OperatorCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List operators and their roles.",
+            description = "List operator credentials and their roles.",
             footer = "  fabric operator list")
     static final class ListCommand extends AbstractApiCommand {
         @Override
@@ -133,7 +138,7 @@ public final class OperatorCommand {
             description = "Revoke an operator credential. Takes effect immediately on all managers.",
             footer = "  fabric operator revoke alice")
     static final class RevokeCommand extends AbstractApiCommand {
-        @Parameters(paramLabel = "NAME", description = "Operator name or ID.")
+        @Parameters(paramLabel = "NAME", description = "Name or ID of the operator credential to revoke.")
         private String name = "";
 
         @Mixin

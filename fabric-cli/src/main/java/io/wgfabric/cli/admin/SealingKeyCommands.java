@@ -65,8 +65,8 @@ public final class SealingKeyCommands {
             Path file = change.file;
             ManagerServer.changePassphrase(directory, current, file == null ? null : PassphraseOptions.readFile(file));
             String message = file == null
-                    ? "Removed the passphrase; only file permissions protect the sealing key now."
-                    : "Locked the sealing key; 'fabric server run' now requires the passphrase.";
+                    ? "Removed the passphrase; only file permissions protect sealing.key now."
+                    : "Encrypted sealing.key with the passphrase; 'fabric server run' now requires it.";
             Objects.requireNonNull(spec).commandLine().getOut().println(message);
             return 0;
         }
@@ -81,8 +81,9 @@ public final class SealingKeyCommands {
         protected void run() throws IOException {
             printer.print(
                     client.api().rotateSealingKey(),
-                    rotation -> "Re-encrypted the secrets with sealing key generation " + rotation.generation()
-                            + ", held by " + rotation.managers().size() + " managers.\n");
+                    rotation -> "Re-encrypted the cluster's secrets with a new sealing key (generation "
+                            + rotation.generation() + "), held by "
+                            + rotation.managers().size() + " managers.\n");
         }
     }
 }

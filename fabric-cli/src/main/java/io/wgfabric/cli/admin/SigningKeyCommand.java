@@ -6,7 +6,7 @@ import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.core.wire.SigningKeyInfo;
 import java.io.IOException;
 import java.time.Instant;
@@ -25,7 +25,7 @@ import picocli.CommandLine.TypeConversionException;
         name = "key",
         description = "List and rotate the keys that sign join tokens, node configurations and certificates.",
         footer = {"  fabric key list", "  fabric key rotate token"})
-@Subcommands({
+@LazySubcommands({
     SigningKeyCommand.ListCommand.class,
     SigningKeyCommand.RotateCommand.class,
     SigningKeyCommand.RetireCommand.class
@@ -90,8 +90,9 @@ public final class SigningKeyCommand {
 
     @Command(
             name = "retire",
-            description = "Finish a signing key rotation now by no longer trusting the old key. With --yes,"
-                    + " proceed even if this locks out nodes that still have a certificate from the old CA.",
+            description = "Stop trusting the old signing key now, which finishes its rotation. With"
+                    + " --yes, proceed even if this locks out nodes that still have a "
+                    + "certificate from the old CA.",
             footer = {"  fabric key retire token", "  fabric key retire ca --yes"})
     static final class RetireCommand extends AbstractApiCommand {
         @Parameters(
@@ -120,7 +121,7 @@ public final class SigningKeyCommand {
             confirmation.require("Stop trusting everything signed by the old " + displayName(key) + " key?");
             printer.print(
                     client.api().retireSigningKey(key, current.oldest()),
-                    row -> "Only signing key " + row.used() + " is trusted now.\n");
+                    row -> "Only version " + row.used() + " of this signing key is trusted now.\n");
         }
     }
 

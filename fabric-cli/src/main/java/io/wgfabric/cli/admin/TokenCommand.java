@@ -10,7 +10,7 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
-import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.core.wire.TokenInfo.CreateTokenResponse;
 import io.wgfabric.manager.devices.QrImage;
@@ -36,7 +36,7 @@ import tools.jackson.databind.JsonNode;
             "  fabric token create --role peer",
             "  fabric token revoke t-0123456789abc",
         })
-@Subcommands({
+@LazySubcommands({
     TokenCommand.CreateCommand.class,
     TokenCommand.ListCommand.class,
     TokenCommand.ShowCommand.class,
@@ -66,7 +66,7 @@ public final class TokenCommand {
         }
     }
 
-    /** Converts a positive number, or {@code unlimited} to 0. */
+    /** Parses a token's use limit: a positive number, or {@code unlimited}, which becomes 0. */
     static final class UsesConverter implements ITypeConverter<Integer> {
         @Override
         public Integer convert(String text) {
@@ -154,7 +154,9 @@ public final class TokenCommand {
                 description = "Time at which the token's lifetime starts, e.g. 2026-03-01T08:00:00Z. Default: now.")
         private @Nullable Instant notBefore;
 
-        @Option(names = "--needs-approval", description = "Keep joining nodes pending until 'fabric node approve'.")
+        @Option(
+                names = "--needs-approval",
+                description = "Require 'fabric node approve' for each node that joins with this token.")
         private boolean needsApproval;
 
         @Override

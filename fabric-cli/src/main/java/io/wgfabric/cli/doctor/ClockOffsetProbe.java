@@ -37,8 +37,8 @@ final class ClockOffsetProbe {
     }
 
     /**
-     * Returns how far a manager's clock is ahead of the local clock, to about a second. Sends no secrets. Returns empty
-     * if the manager is unreachable, is not in the cluster or reports no time.
+     * Returns how far a manager's clock is ahead of the local clock. Accurate to about a second. Sends no secrets.
+     * Returns empty if the manager is unreachable, is not in the cluster or reports no time.
      */
     Optional<Duration> offset(String manager) {
         HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + manager + "/healthz"))
@@ -57,7 +57,10 @@ final class ClockOffsetProbe {
         }
     }
 
-    /** Computes the clock offset at the midpoint of the round trip. Adds 0.5 s because HTTP dates are truncated. */
+    /**
+     * Computes a server's clock offset from an HTTP {@code Date} header. Compares it with the midpoint of the round
+     * trip. Adds 0.5 s because HTTP dates are truncated.
+     */
     static Duration offset(String date, Instant sentAt, Instant receivedAt) {
         Instant remoteTime =
                 ZonedDateTime.parse(date, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant();
@@ -65,7 +68,10 @@ final class ClockOffsetProbe {
         return Duration.between(midpoint, remoteTime.plusMillis(500));
     }
 
-    /** Trusts the cluster's managers regardless of certificate validity dates, because either clock may be wrong. */
+    /**
+     * A TLS trust manager that ignores the validity dates of manager certificates. The local clock or the manager's
+     * clock may be wrong.
+     */
     private static final class ExpiryIgnoringTrustManager extends X509ExtendedTrustManager {
         private final ClusterTrustManager trust;
 

@@ -6,10 +6,10 @@ import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
-import io.wgfabric.cli.doctor.NodeChecks.InterfaceState;
-import io.wgfabric.cli.doctor.NodeChecks.PortOwner;
-import io.wgfabric.cli.doctor.NodeChecks.UnderlayPath;
+import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
+import io.wgfabric.cli.doctor.NodeHealthChecks.InterfaceState;
+import io.wgfabric.cli.doctor.NodeHealthChecks.PortOwner;
+import io.wgfabric.cli.doctor.NodeHealthChecks.UnderlayPath;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
@@ -34,7 +34,9 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Runs read-only diagnostics on this host, its node and the managers that it knows. A run takes a few seconds. */
+/**
+ * Runs read-only diagnostics. They cover this host, the local node and the known managers. A run takes a few seconds.
+ */
 final class Doctor {
     private static final int MAX_MTU_PATHS = 3;
 
@@ -104,19 +106,21 @@ final class Doctor {
     }
 
     private void checkHost(InstalledNodeInfo installation) {
-        add(HostChecks.checkPrivileges(HostFactsCollector.privileges(), installation.hasTunnel()));
+        add(HostPrerequisiteChecks.checkPrivileges(HostFactsCollector.privileges(), installation.hasTunnel()));
         if (installation.hasTunnel()) {
             var capabilities = WireGuardBackendFactory.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
-            findings.addAll(HostChecks.checkPrograms(capabilities));
+            findings.addAll(HostPrerequisiteChecks.checkPrograms(capabilities));
             if (!capabilities.hasKernelSupport()) {
-                add(HostChecks.checkInotify(
-                        HostFactsCollector.availableInotifyInstances(HostChecks.REQUIRED_INOTIFY_INSTANCES)));
+                add(HostPrerequisiteChecks.checkInotify(HostFactsCollector.availableInotifyInstances(
+                        HostPrerequisiteChecks.REQUIRED_INOTIFY_INSTANCES)));
             }
         }
         try {
-            add(HostChecks.checkDisk(installation.dataDir(), HostFactsCollector.freeBytes(installation.dataDir())));
+            add(HostPrerequisiteChecks.checkDisk(
+                    installation.dataDir(), HostFactsCollector.freeBytes(installation.dataDir())));
             if (installation.node() != null) {
-                findings.addAll(HostChecks.checkPermissions(HostFactsCollector.fileModes(installation.privatePaths())));
+                findings.addAll(HostPrerequisiteChecks.checkPermissions(
+                        HostFactsCollector.fileModes(installation.privatePaths())));
             }
         } catch (IOException e) {
             add(DiagnosticResult.failed(
@@ -134,18 +138,18 @@ final class Doctor {
     }
 
     private void checkUdpPort(int port, String option) {
-        add(NodeChecks.checkPortAvailable(port + "/udp", option, HostFactsCollector.isUdpPortInUse(port)));
+        add(NodeHealthChecks.checkPortAvailable(port + "/udp", option, HostFactsCollector.isUdpPortInUse(port)));
     }
 
     private void checkTcpPort(int port, String option) {
-        add(NodeChecks.checkPortAvailable(port + "/tcp", option, HostFactsCollector.isTcpPortInUse(port)));
+        add(NodeHealthChecks.checkPortAvailable(port + "/tcp", option, HostFactsCollector.isTcpPortInUse(port)));
     }
 
     private void checkNode(InstalledNodeInfo installation, NodeStore node) {
         try {
             X509Certificate certificate = node.identityStore().certificate();
             Instant now = clock.instant();
-            add(NodeChecks.checkCertificate(
+            add(NodeHealthChecks.checkCertificate(
                     certificate.getNotBefore().toInstant(),
                     certificate.getNotAfter().toInstant(),
                     now,
@@ -169,7 +173,7 @@ final class Doctor {
     private void checkInterface(String name, int port, String startCommand) {
         var state = new InterfaceState(
                 name, HostFactsCollector.hasInterface(name), port, HostFactsCollector.isUdpPortInUse(port));
-        add(NodeChecks.checkInterface(state, startCommand));
+        add(NodeHealthChecks.checkInterface(state, startCommand));
     }
 
     /** Returns how far the first responding manager's clock is ahead of the local clock. */
@@ -191,16 +195,16 @@ final class Doctor {
         PortOwner apiOwner = apiServing
                 ? PortOwner.THIS_MANAGER
                 : ConnectivityProbe.acceptsTcp(api) ? PortOwner.OTHER_PROCESS : PortOwner.NONE;
-        add(NodeChecks.checkListener(settings.port(), "--port", apiOwner));
+        add(NodeHealthChecks.checkListener(settings.port(), "--port", apiOwner));
         boolean replicationOpen = ConnectivityProbe.acceptsTcp(new HostPort(api.host(), settings.replicationPort()));
         // A manager opens and closes both ports together.
         PortOwner replicationOwner =
                 !replicationOpen ? PortOwner.NONE : apiServing ? PortOwner.THIS_MANAGER : PortOwner.OTHER_PROCESS;
-        add(NodeChecks.checkListener(settings.replicationPort(), "--replication-port", replicationOwner));
+        add(NodeHealthChecks.checkListener(settings.replicationPort(), "--replication-port", replicationOwner));
         for (String address : ManagerApiClientFactory.otherReplicationAddresses(installation.dataDir())) {
             boolean reachable =
                     ConnectivityProbe.acceptsTcp(HostPort.parse(address, ServerSettings.DEFAULT_REPLICATION_PORT));
-            add(NodeChecks.checkReplication(address, reachable));
+            add(NodeHealthChecks.checkReplication(address, reachable));
         }
     }
 
@@ -218,15 +222,15 @@ final class Doctor {
             boolean unreachable =
                     report.error() != null && report.error().type().equals("unreachable");
             Optional<String> tunnel = unreachable ? HostFactsCollector.vpnInterfaceFor(host(report)) : Optional.empty();
-            add(tunnel.map(link -> ManagerChecks.unreachableThroughVpn(report, link))
-                    .orElseGet(() -> ManagerChecks.checkReachability(report)));
+            add(tunnel.map(link -> ManagerHealthChecks.unreachableThroughVpn(report, link))
+                    .orElseGet(() -> ManagerHealthChecks.checkReachability(report)));
             if (report.status() != null || report.clockOffset() != null) {
-                add(ManagerChecks.checkClock(report));
+                add(ManagerHealthChecks.checkClock(report));
             }
         }
-        findings.addAll(ManagerChecks.checkClusterTime(reports));
-        findings.addAll(ManagerChecks.checkState(reports));
-        findings.addAll(ManagerChecks.checkVersions(reports));
+        findings.addAll(ManagerHealthChecks.checkClusterTime(reports));
+        findings.addAll(ManagerHealthChecks.checkState(reports));
+        findings.addAll(ManagerHealthChecks.checkVersions(reports));
         NodeStore node = installation.node();
         if (node == null) {
             return;
@@ -248,7 +252,7 @@ final class Doctor {
     private void checkRouting(NodeStore node, IdentityStore.Identity identity, String startCommand) {
         try {
             Netmap netmap = LocalNodeStatus.netmap(node, identity);
-            add(NodeChecks.checkRouting(
+            add(NodeHealthChecks.checkRouting(
                     String.valueOf(identity.interfaceName()),
                     LocalNodeStatus.findRouteLeak(netmap, identity.node()).orElse(null)));
             GatewaySettings gateways = netmap.gateways();
@@ -259,10 +263,11 @@ final class Doctor {
             }
             if (self.map(Netmap.Member::routes).isPresent()) {
                 HostFactsCollector.offloadFeatures()
-                        .forEach((link, features) -> findings.addAll(HostChecks.checkOffloads(link, features)));
+                        .forEach((link, features) ->
+                                findings.addAll(HostPrerequisiteChecks.checkOffloads(link, features)));
             }
             LocalNodeStatus.firewallConflicts(netmap, identity)
-                    .forEach(conflict -> add(NodeChecks.firewallFinding(conflict)));
+                    .forEach(conflict -> add(NodeHealthChecks.firewallFinding(conflict)));
         } catch (IOException e) {
             add(DiagnosticResult.failed(
                     "way", "this node has no network configuration", String.valueOf(e.getMessage())));
@@ -276,7 +281,7 @@ final class Doctor {
                 .mapToInt(status -> status.nodes().getOrDefault("total", 0))
                 .max()
                 .orElse(0);
-        findings.addAll(HostChecks.checkNeighborLimits(nodes, HostFactsCollector.neighborLimits()));
+        findings.addAll(HostPrerequisiteChecks.checkNeighborLimits(nodes, HostFactsCollector.neighborLimits()));
     }
 
     private void checkNodeStatus(
@@ -284,7 +289,7 @@ final class Doctor {
         try {
             NodeInfo node =
                     FabricClient.using(client).getNode(identity.node().text()).value();
-            add(ManagerChecks.checkNodeStatus(node, installation.startCommand()));
+            add(ManagerHealthChecks.checkNodeStatus(node, installation.startCommand()));
         } catch (FabricClientException e) {
             add(DiagnosticResult.failed(
                     "node", "cannot get this node's status from the managers", String.valueOf(e.getMessage())));
@@ -299,7 +304,7 @@ final class Doctor {
                 .limit(MAX_MTU_PATHS)
                 .toList();
         for (UnderlayPath underlay : underlays) {
-            add(NodeChecks.checkMtu(
+            add(NodeHealthChecks.checkMtu(
                     underlay,
                     underlay.maxPacketSize() > underlay.linkMtu() ? null : HostFactsCollector.probeMtu(underlay)));
         }

@@ -48,7 +48,7 @@ public final class DoctorCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (pair.size() == 1) {
-            throw new IOException("specify two nodes: fabric doctor " + pair.get(0) + " OTHER");
+            throw new IOException("a connectivity check needs two nodes: fabric doctor " + pair.get(0) + " OTHER_NODE");
         }
         List<DiagnosticResult> findings = pair.isEmpty()
                 ? Doctor.diagnose(

@@ -1,8 +1,8 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.cli.doctor.HostChecks.FileMode;
-import io.wgfabric.cli.doctor.NodeChecks.MtuProbeResult;
-import io.wgfabric.cli.doctor.NodeChecks.UnderlayPath;
+import io.wgfabric.cli.doctor.HostPrerequisiteChecks.FileMode;
+import io.wgfabric.cli.doctor.NodeHealthChecks.MtuProbeResult;
+import io.wgfabric.cli.doctor.NodeHealthChecks.UnderlayPath;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -61,7 +61,7 @@ final class HostFactsCollector {
             existing = existing.getParent();
         }
         if (existing == null || existing.toFile().getTotalSpace() == 0) {
-            throw new IOException("cannot determine free disk space");
+            throw new IOException("cannot determine free disk space in " + directory);
         }
         return existing.toFile().getUsableSpace();
     }
@@ -144,7 +144,7 @@ final class HostFactsCollector {
         }
     }
 
-    /** Returns the physical route to a host, or empty if the host is reached through the WireGuard interface. */
+    /** Returns the underlay network path to a host. Empty if the host is reached through the WireGuard interface. */
     static Optional<UnderlayPath> underlayPath(String interfaceName, String host) {
         try (DatagramSocket socket = new DatagramSocket()) {
             InetAddress destination = InetAddress.getByName(host);
@@ -194,7 +194,10 @@ final class HostFactsCollector {
         return run("ping", "-n", "-c", "1", "-W", "1", "-M", "do", "-s", String.valueOf(bytes), destination);
     }
 
-    /** Returns the output of {@code ethtool -k} for each physical interface, or empty strings without ethtool. */
+    /**
+     * Returns the output of {@code ethtool -k} for each physical interface. The values are empty if ethtool is not
+     * installed.
+     */
     static SortedMap<String, String> offloadFeatures() throws SocketException {
         SortedMap<String, String> features = new TreeMap<>();
         NetworkInterface.networkInterfaces()
@@ -226,7 +229,9 @@ final class HostFactsCollector {
         }
     }
 
-    /** Returns the outgoing interface for a host if it is a VPN (point-to-point) interface. */
+    /**
+     * Returns the VPN interface that routes traffic to a host. Empty if the outgoing interface is not point-to-point.
+     */
     static Optional<String> vpnInterfaceFor(String host) {
         try (DatagramSocket socket = new DatagramSocket()) {
             // This sends nothing; the kernel only selects a route.

@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A data directory and the node in it, if any. {@code settings} is null unless that node is a manager. */
+/**
+ * A data directory and the identity of the node that it belongs to, if any. {@code settings} is null unless that node
+ * is a manager.
+ */
 record InstalledNodeInfo(
         Path dataDir, @Nullable NodeStore node, @Nullable ServerSettings settings) {
 

@@ -2,7 +2,7 @@ package io.wgfabric.cli.doctor;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
+import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.manager.client.FabricClient;
@@ -18,7 +18,7 @@ import java.util.concurrent.Executors;
 
 /** Queries all known managers in parallel. */
 final class ManagerStatusCollector {
-    /** The maximum number of times to query the managers while waiting for all to report the same revision. */
+    /** The maximum number of times to query the managers. Queries are repeated until all report the same revision. */
     private static final int MAX_READS = 3;
 
     /** The maximum number of managers to query beyond the configured ones. Real clusters have fewer. */
@@ -97,7 +97,7 @@ final class ManagerStatusCollector {
                 .count();
     }
 
-    /** Removes duplicates, because a manager may be known by both hostname and address. */
+    /** Keeps one report per manager. A manager may be known by both hostname and address. */
     private static List<ManagerReport> distinct(List<ManagerReport> reports) {
         Set<NodeId> seen = new LinkedHashSet<>();
         return reports.stream()

@@ -11,14 +11,17 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Diagnoses connectivity between two nodes from what the managers know about them. All methods are pure functions. */
+/**
+ * Diagnoses connectivity between two nodes. It uses the node data that the managers hold. All methods are pure
+ * functions.
+ */
 final class NodeConnectivityChecks {
     /** The maximum lifetime of a WireGuard session (REJECT_AFTER_TIME). */
     private static final long MAX_SESSION_SECONDS = 180;
 
     private NodeConnectivityChecks() {}
 
-    /** One of the two nodes being diagnosed, with the tunnels that it reports to other nodes. */
+    /** One of the two nodes being diagnosed. {@code pairs} lists the tunnels that the node reports. */
     public record DiagnosedNode(NodeInfo node, List<PairInfo> pairs) {
         private String name() {
             return node.name().text();
@@ -44,7 +47,10 @@ final class NodeConnectivityChecks {
         }
     }
 
-    /** Checks both nodes and then, if both are online agents, the path between them in each direction. */
+    /**
+     * Diagnoses the connectivity between two nodes. Checks each node's status first. If both are online agents, also
+     * checks the path in each direction.
+     */
     public static List<DiagnosticResult> diagnose(DiagnosedNode first, DiagnosedNode second) {
         List<DiagnosticResult> findings = new ArrayList<>(List.of(checkNodeStatus(first), checkNodeStatus(second)));
         if (first.isOnline() && second.isOnline() && !first.isDevice() && !second.isDevice()) {
@@ -58,11 +64,11 @@ final class NodeConnectivityChecks {
         String status = member.node().standing().status();
         String message = member.name() + " is " + status + ", "
                 + member.node().standing().cause();
-        String cloneRemedy =
-                "stop the cloned node; the original and the clone both lose packets while both are running";
+        String cloneRemedy = "two hosts run copies of this node's data directory, so both"
+                + " lose packets; stop the agent on one of them";
         String offlineRemedy = member.isDevice()
-                ? "enable the device's tunnel, and allow the UDP port shown by"
-                        + " 'fabric device gateways' through firewalls"
+                ? "turn on the tunnel in the device's WireGuard app, and open the UDP"
+                        + " port that 'fabric device gateways' shows in your firewalls"
                 : "start the node's agent or check the agent's log";
         return switch (status) {
             case "online" ->
@@ -91,7 +97,7 @@ final class NodeConnectivityChecks {
         }
         long handshakeAge = Objects.requireNonNullElse(pair.handshakeSeconds(), Long.MAX_VALUE);
         String remedy = "allow " + to.describePort()
-                + " through firewalls, or relay through a node that both can reach: fabric node hub";
+                + " through firewalls, or set up a relay that both nodes can reach with 'fabric node hub'";
         return handshakeAge <= MAX_SESSION_SECONDS
                 ? ok("pair", direction + " is direct, last handshake " + handshakeAge + " s ago")
                 : failed("pair", direction + " has no WireGuard session", remedy);

@@ -12,10 +12,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Configures logging to standard error, one line per record. Libraries log only warnings and errors. */
 public final class ConsoleLogging {
-    /** The parent logger of this project. Without a strong reference, it would be garbage-collected with its level. */
+    /**
+     * The parent of all {@code io.wgfabric} loggers. Without a strong reference, it would be garbage-collected with its
+     * level.
+     */
     private static final Logger FABRIC_LOGGER = Logger.getLogger("io.wgfabric");
 
-    /** Javalin's logger, whose warnings about client errors are suppressed because metrics count those errors. */
+    /** Javalin's logger. Its warnings about client errors are suppressed, because metrics count those errors. */
     private static final Logger JAVALIN_LOGGER = Logger.getLogger("io.javalin");
 
     private static final ConsoleHandler CONSOLE = new ConsoleHandler();
@@ -42,13 +45,13 @@ public final class ConsoleLogging {
         FABRIC_LOGGER.setLevel(level);
     }
 
-    /** Switches log records, and command messages on standard error, to JSON. */
+    /** Switches log output to JSON. This includes the messages that commands print to standard error. */
     public static void useJson() {
         CONSOLE.setFormatter(new JsonLogFormatter(printStackTraces));
         json = true;
     }
 
-    /** Writes a prefixed line to standard error, or a log record without the prefix if JSON logging is enabled. */
+    /** Writes a prefixed line to standard error. With JSON logging, writes a log record without the prefix instead. */
     public static void printMessage(
             PrintWriter err, Level level, String prefix, String line, @Nullable RequestId requestId) {
         if (json && !Terminal.isRemote()) {

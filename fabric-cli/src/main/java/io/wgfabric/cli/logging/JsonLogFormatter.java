@@ -1,7 +1,7 @@
 package io.wgfabric.cli.logging;
 
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.cli.output.ErrorMessages;
+import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.core.codec.Json;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -37,7 +37,7 @@ public final class JsonLogFormatter extends Formatter {
         }
         Throwable thrown = record.getThrown();
         if (thrown != null) {
-            line.put("error", ErrorMessages.oneLine(thrown));
+            line.put("error", ErrorMessageFormatter.oneLine(thrown));
             if (stackTraces) {
                 StringWriter trace = new StringWriter();
                 thrown.printStackTrace(new PrintWriter(trace));

@@ -1,6 +1,6 @@
 package io.wgfabric.cli.logging;
 
-import io.wgfabric.cli.output.ErrorMessages;
+import io.wgfabric.cli.output.ErrorMessageFormatter;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.ZoneOffset;
@@ -34,7 +34,7 @@ final class TextLogFormatter extends Formatter {
             thrown.printStackTrace(new PrintWriter(trace));
             out.append('\n').append(trace.toString().stripTrailing());
         } else if (thrown != null) {
-            out.append(": ").append(ErrorMessages.oneLine(thrown));
+            out.append(": ").append(ErrorMessageFormatter.oneLine(thrown));
         }
         return out.append(System.lineSeparator()).toString();
     }

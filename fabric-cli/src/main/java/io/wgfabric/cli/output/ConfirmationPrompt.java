@@ -9,7 +9,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Asks for confirmation before an irreversible action, unless {@code --yes} is given or there is no terminal. */
+/** Asks for confirmation before an irreversible action. It is skipped with {@code --yes} or without a terminal. */
 public final class ConfirmationPrompt {
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec spec;

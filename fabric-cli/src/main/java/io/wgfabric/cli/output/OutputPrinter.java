@@ -1,7 +1,7 @@
 package io.wgfabric.cli.output;
 
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.client.Response;
+import io.wgfabric.manager.client.ManagerResponse;
 import java.io.PrintWriter;
 import java.util.Iterator;
 import java.util.List;
@@ -43,11 +43,11 @@ public final class OutputPrinter {
     }
 
     /** Prints a response. JSON and YAML show it as received, including fields that this version does not know. */
-    public <T> void print(Response<T> response, Function<T, String> table) {
+    public <T> void print(ManagerResponse<T> response, Function<T, String> table) {
         print(response.json(), () -> table.apply(response.value()));
     }
 
-    /** Prints a value, converting it to JSON only for machine-readable formats. */
+    /** Prints a value in the selected output format: a table, JSON or YAML. */
     public void printValue(Object value, Supplier<String> table) {
         PrintWriter out = out();
         out.print(isTable() ? table.get() : render(Json.mapper().valueToTree(value), table));

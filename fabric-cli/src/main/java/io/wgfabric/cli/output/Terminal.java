@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The terminal of the user who ran a command, which belongs to another process if the command was delegated. The
- * launcher script detects it, because Java cannot test input and output separately.
+ * The terminal of the user who ran a CLI command. The command itself may execute in another process. The launcher
+ * script detects the terminal, because Java cannot test input and output separately.
  */
 public class Terminal {
     private static final ThreadLocal<@Nullable Terminal> REMOTE = new ThreadLocal<>();
@@ -37,12 +37,12 @@ public class Terminal {
                 AnsiColor.isEnabled(stdoutIsTty, System.getenv("NO_COLOR"), System.getenv("TERM")));
     }
 
-    /** Makes this the calling thread's terminal for the rest of the thread's life. */
+    /** Makes all further console input and output of the calling thread use this terminal. */
     public void attach() {
         REMOTE.set(this);
     }
 
-    /** Returns whether this thread is running a command for another process. */
+    /** Returns whether the current CLI command was forwarded from another process. This is per thread. */
     public static boolean isRemote() {
         return REMOTE.get() != null;
     }

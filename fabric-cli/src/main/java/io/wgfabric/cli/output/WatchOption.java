@@ -2,7 +2,7 @@ package io.wgfabric.cli.output;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.Response;
+import io.wgfabric.manager.client.ManagerResponse;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -21,7 +21,7 @@ public final class WatchOption {
     /** The number of failed requests in a row after which {@code --watch} gives up. */
     private static final int MAX_CONSECUTIVE_FAILURES = 10;
 
-    /** The JSON fields, such as traffic counters, whose changes do not make {@code --watch} print again. */
+    /** The JSON fields that {@code --watch} ignores when detecting changes. Traffic counters are an example. */
     private static final List<String> VOLATILE_FIELDS = List.of("lastSeen", "traffic", "raft", "cause");
 
     /** The escape sequence that clears the screen and moves the cursor to the top left (ECMA-48). */
@@ -34,7 +34,7 @@ public final class WatchOption {
     private boolean watch;
 
     public interface Query<T> {
-        Response<T> fetch() throws IOException;
+        ManagerResponse<T> fetch() throws IOException;
     }
 
     public <T> void show(OutputPrinter printer, Query<T> query, Function<T, String> table) throws IOException {
@@ -47,7 +47,7 @@ public final class WatchOption {
         int failures = 0;
         while (!Thread.currentThread().isInterrupted()) {
             try {
-                Response<T> response = query.fetch();
+                ManagerResponse<T> response = query.fetch();
                 failures = 0;
                 String text = render(printer, response, table);
                 String fingerprint = inPlace ? text : fingerprint(response.json());
@@ -74,13 +74,13 @@ public final class WatchOption {
         }
     }
 
-    private static <T> String render(OutputPrinter printer, Response<T> response, Function<T, String> table) {
+    private static <T> String render(OutputPrinter printer, ManagerResponse<T> response, Function<T, String> table) {
         return printer.isJson()
                 ? Json.mapper().writeValueAsString(response.json()) + "\n"
                 : printer.render(response.json(), () -> table.apply(response.value()));
     }
 
-    /** Serializes a response without constantly changing fields, such as traffic counters, for change detection. */
+    /** Returns a string for detecting changes in a response. It omits volatile fields, such as traffic counters. */
     public static String fingerprint(JsonNode response) {
         JsonNode copy = response.deepCopy();
         if (copy instanceof ObjectNode object) {

@@ -10,7 +10,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Options that select a cluster and a credential, and the API client that uses them. */
+/** The command-line options for connecting to a cluster's API. Also provides the API client. */
 public final class ApiClientOptions {
     private static final String DEFAULT_DATA_DIR = "/var/lib/fabric";
 
@@ -25,8 +25,9 @@ public final class ApiClientOptions {
     @Option(
             names = "--context",
             paramLabel = "FILE",
-            description = "Operator credential file, e.g. the first manager's operator.json, or a name from"
-                    + " 'fabric context list' (env FABRIC_CONTEXT). Default: the current context.")
+            description = "API credential to use: a file such as the first manager's operator.json,"
+                    + " or a name from 'fabric context list' (env FABRIC_CONTEXT)."
+                    + " Default: the credential selected with 'fabric context use'.")
     private @Nullable String context;
 
     @Option(
@@ -36,7 +37,7 @@ public final class ApiClientOptions {
                     "Data directory of a manager on this host (env FABRIC_DATA). Default: " + DEFAULT_DATA_DIR + ".")
     private @Nullable Path dataDir;
 
-    /** The manager's own API client if this command was delegated to a manager process; otherwise null. */
+    /** The API client of the manager process that runs this command. Null unless the command was delegated to one. */
     private @Nullable ControlPlaneClient sharedClient;
 
     /** Sends all requests through the given client, ignoring this process's environment. */
@@ -58,7 +59,7 @@ public final class ApiClientOptions {
                 : FabricClient.open(file);
     }
 
-    /** Returns the operator credential file, or null to use the credential in the data directory. */
+    /** Returns the operator credential file. Null means that the data directory's credential is used. */
     public @Nullable Path operatorFile() throws IOException {
         return sharedClient == null ? operatorFile(context, dataDir) : null;
     }
@@ -95,7 +96,10 @@ public final class ApiClientOptions {
         return Path.of(fromEnvironment == null ? DEFAULT_DATA_DIR : fromEnvironment);
     }
 
-    /** Warns once, on standard error, that a response was not confirmed by a quorum and may be out of date. */
+    /**
+     * Warns that a response may be out of date. Prints to standard error, at most once, for responses that no quorum
+     * confirmed.
+     */
     private void warnStale() {
         if (spec != null && !warned) {
             warned = true;

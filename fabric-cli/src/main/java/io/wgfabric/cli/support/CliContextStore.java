@@ -29,7 +29,10 @@ public final class CliContextStore {
         currentNameFile = home.resolve("current-context");
     }
 
-    /** Returns the current user's store, in {@code FABRIC_HOME} or else {@code ~/.config/fabric}. */
+    /**
+     * Returns the current user's store of CLI credentials. It is in {@code FABRIC_HOME}, by default {@code
+     * ~/.config/fabric}.
+     */
     public static CliContextStore forCurrentUser() {
         String configured = System.getProperty("fabric.home", System.getenv("FABRIC_HOME"));
         return new CliContextStore(
@@ -71,19 +74,24 @@ public final class CliContextStore {
         return name.isEmpty() ? Optional.empty() : Optional.of(require(name.get()));
     }
 
-    /** Resolves a {@code --context} argument: an existing file takes precedence over a context of that name. */
+    /**
+     * Returns the credential file for a {@code --context} argument. The argument is tried as a path first, then as the
+     * name of a saved credential.
+     */
     Path resolve(String pathOrName) {
         Path file = Path.of(pathOrName);
         boolean isContext = !Files.exists(file) && pathOrName.matches(NAME_PATTERN) && Files.exists(path(pathOrName));
         return isContext ? path(pathOrName) : file;
     }
 
-    /** Saves a copy of an operator credential file under a new name, and selects it if no context is selected. */
+    /**
+     * Saves a copy of a credential file under a name. This CLI context becomes the default if there is no default yet.
+     */
     public void add(String name, Path file) throws IOException {
         Path target = path(validateName(name));
         if (Files.exists(target)) {
-            throw new IOException("context " + name + " already exists; run 'fabric context remove " + name
-                    + "' or choose another name");
+            throw new IOException("saved credential (context) " + name + " already exists; run 'fabric context remove "
+                    + name + "' or choose another name");
         }
         OperatorCredentialFile operator = OperatorCredentialFile.read(file);
         AtomicFiles.createDirectory(directory);
@@ -93,11 +101,15 @@ public final class CliContextStore {
         }
     }
 
-    /** Returns the file for a user's OpenID Connect sign-in. Fails if the context holds an operator credential. */
+    /**
+     * Returns the path of the file that stores a user's OpenID Connect credentials. Fails if the context holds an
+     * operator credential.
+     */
     public Path userCredentialFile(String name) throws IOException {
         Path target = path(validateName(name));
         if (Files.exists(target) && OperatorCredentialFile.read(target).signIn() == null) {
-            throw new IOException("context " + name + " holds an operator credential; choose another name with --as");
+            throw new IOException("signing in would overwrite the operator credential saved as '" + name
+                    + "'; choose another name with --as");
         }
         AtomicFiles.createDirectory(directory);
         return target;
@@ -119,7 +131,7 @@ public final class CliContextStore {
     public Path require(String name) throws IOException {
         Path file = path(validateName(name));
         if (!Files.exists(file)) {
-            throw new IOException("context " + name + " not found; see 'fabric context list'");
+            throw new IOException("saved credential (context) " + name + " not found; see 'fabric context list'");
         }
         return file;
     }
@@ -131,7 +143,8 @@ public final class CliContextStore {
     private static String validateName(String name) {
         if (!name.matches(NAME_PATTERN)) {
             throw new IllegalArgumentException(
-                    "context name must be 1 to 64 characters from a-z 0-9 . _ - and start with a letter or digit");
+                    "the name of a context (saved credential) must be 1 to 64 characters from"
+                            + " a-z 0-9 . _ - and start with a letter or digit");
         }
         return name;
     }

@@ -16,15 +16,19 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Reads the passphrase of a manager's key file from a file, the environment or a prompt, never from an argument. */
+/**
+ * Reads the passphrase that protects a manager's key file. The source is a file, the environment or a prompt, never a
+ * command-line argument.
+ */
 public final class PassphraseOptions implements PassphraseProvider {
     private static final String ENV_VARIABLE = "FABRIC_PASSPHRASE";
 
     @Option(
             names = "--passphrase-file",
             paramLabel = "FILE",
-            description = "File whose first line is the passphrase that unlocks sealing.key. Default: the value of "
-                    + ENV_VARIABLE + ", or else a prompt if the key has a passphrase.")
+            description = "File whose first line is the passphrase for sealing.key,"
+                    + " the key that encrypts the cluster's secrets."
+                    + " Default: the value of " + ENV_VARIABLE + ", or else a prompt if the key has a passphrase.")
     private @Nullable Path file;
 
     @Override

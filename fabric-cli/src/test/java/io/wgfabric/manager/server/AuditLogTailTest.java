@@ -76,7 +76,7 @@ class AuditLogTailTest extends ClusterTestBase {
         return new RunningCommand(arguments);
     }
 
-    /** Writes an operator file that lists the given managers in the order in which they are tried. */
+    /** Writes a CLI credential file that lists the given managers in the order in which they are tried. */
     private String writeOperatorFile(String name, String credential, List<ManagerServer> servers) throws IOException {
         OperatorCredentialFile adminFile =
                 OperatorCredentialFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")));

@@ -22,11 +22,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that CLI commands on a manager's host run inside the manager process and behave the same. */
+/**
+ * Tests the forwarding of CLI commands to the local manager process. They must behave as they do without forwarding.
+ */
 @Timeout(180)
 @Tag("integration")
 class CliCommandForwardingTest {
-    /** The most classes that the CLI may load if the manager runs its command; a local run loads about 4,500. */
+    /**
+     * The maximum number of classes that the CLI may load to forward a command. Running a command locally loads about
+     * 4,500.
+     */
     private static final int MAX_LOADED_CLASSES = Runtime.version().feature() == 17 ? 1_000 : 1_150;
 
     @TempDir
@@ -51,7 +56,7 @@ class CliCommandForwardingTest {
         manager.close();
     }
 
-    /** Runs the CLI in a new JVM with the given terminal input, or without a terminal if the input is empty. */
+    /** Runs the CLI in a new JVM. If {@code terminalInput} is empty, the CLI has no terminal. */
     private static CliResult runCli(String terminalInput, String... arguments) throws Exception {
         Path runDirectory = Files.createTempDirectory(directory, "typed");
         List<String> command = new ArrayList<>(List.of(
@@ -80,7 +85,7 @@ class CliCommandForwardingTest {
                 Files.readAllLines(runDirectory.resolve("classes")));
     }
 
-    /** Repeats a command until the manager executes it, because delegation can time out on a busy machine. */
+    /** Repeats a CLI command until it runs in the manager process. Forwarding can time out on a busy machine. */
     private static CliResult runDelegated(String terminalInput, String... arguments) {
         return await().atMost(Duration.ofMinutes(1))
                 .until(() -> runCli(terminalInput, arguments), result -> !result.ranLocally());

@@ -163,7 +163,10 @@ class ClockSkewTest extends ClusterTestBase {
                 "the manager should reissue its certificate once its clock is corrected");
     }
 
-    /** When two clocks disagree, either could be wrong, so a certificate that is valid under both is kept. */
+    /**
+     * Tests that a valid certificate is not renewed while two clocks disagree. Either clock could be wrong, so a
+     * certificate that is valid under both is kept.
+     */
     @Test
     void doesNotRenewValidCertificateWithoutClockMajority() throws Exception {
         ManagerServer manager = cluster.init("m1", environment(InstantSource.system()));
@@ -197,7 +200,7 @@ class ClockSkewTest extends ClusterTestBase {
         return new IdentityStore(nodeDirectory).certificate().getNotBefore().toInstant();
     }
 
-    /** A single manager has no other clock to compare with, but must still detect that the cluster time is wrong. */
+    /** Verifies that a single manager detects a wrong cluster time. It has no other clock to compare with. */
     @Test
     void timeSetCommandCorrectsClusterTime() throws Exception {
         OffsetClock clock = new OffsetClock();

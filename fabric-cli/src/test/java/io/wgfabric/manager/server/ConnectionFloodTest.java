@@ -101,7 +101,7 @@ class ConnectionFloodTest {
         }
     }
 
-    /** Returns the latency in milliseconds of an operator's request on a new connection. */
+    /** Returns how many milliseconds an authenticated status request takes on a new connection. */
     private static long timeOperatorRequest(ManagerProcess manager) throws IOException {
         long startNanos = System.nanoTime();
         JsonNode status = ManagerApiClientFactory.forDataDirectory(manager.dataDirectory())

@@ -38,13 +38,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests rolling upgrades of managers, and that an outdated manager reports an error instead of taking part. */
+/** Tests rolling upgrades of managers. An outdated manager must report an error instead of taking part. */
 @Timeout(120)
 @Tag("integration")
 class FeatureLevelUpgradeTest extends ClusterTestBase {
     private final ManagerDependencies oldVersion = TestCluster.environment().withFeatureLevel(FeatureLevels.INITIAL);
 
-    /** Waits until an upgraded manager has reconnected and announced the features that it now supports. */
+    /** Waits until an upgraded manager has announced its new features. Waits for it to reconnect first. */
     private static void awaitUpgraded(ManagerServer server) {
         await().until(() -> server.fabric().log().status().connected().size() == 3);
         // Wait longer than the command timeout, after which the manager resubmits its feature level.
@@ -98,12 +98,12 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
         assertFailure(IOException.class, "software is too old", () -> runOldVersion("m3"));
     }
 
-    /** Rotates the cluster's secret encryption key, a command that managers below feature level 2 do not support. */
+    /** Rotates the key that encrypts cluster secrets. Managers below feature level 2 do not support this. */
     private void rotateSealingKey() throws IOException {
         cluster.operatorClient("m1").call("POST", "/v1/sealing-key/rotate", null, Void.class);
     }
 
-    /** Starts a manager as an old software version and reports any Raft log failure as an IOException. */
+    /** Starts a manager that simulates an old software version. Log failures become IOExceptions. */
     private void runOldVersion(String name) throws IOException {
         try {
             cluster.run(name, oldVersion);

@@ -30,7 +30,7 @@ import tools.jackson.databind.JsonNode;
 final class ManagerAddressChangeTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-    /** The ports shared by all managers, as if each had its own machine. */
+    /** The port numbers that every manager uses. Each manager listens on its own loopback address. */
     private final ServerSettings ports = TestCluster.settings("any");
 
     private final int site = ThreadLocalRandom.current().nextInt(1, 200);
@@ -170,7 +170,10 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
         moved.close();
     }
 
-    /** Runs the manager in a separate process, because a custom hosts file can be set only at JVM startup. */
+    /**
+     * Tests that a manager follows DNS changes. It runs in a separate process, because a custom hosts file can be set
+     * only at JVM startup.
+     */
     @Test
     void waitsForHostNameAndFollowsDnsChanges() throws Exception {
         try (ManagerProcess manager = new ManagerProcess(root, "m1")) {

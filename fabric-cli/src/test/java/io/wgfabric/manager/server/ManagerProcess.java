@@ -17,7 +17,10 @@ import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a manager without a tunnel in a separate process, on its own loopback address, so tests can kill it. */
+/**
+ * Runs a manager in a separate process that tests can kill. The manager has its own loopback address and no WireGuard
+ * tunnel.
+ */
 final class ManagerProcess implements AutoCloseable {
     /** The startup timeout, which allows for a slow JVM start on a busy two-core machine. */
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
@@ -148,7 +151,7 @@ final class ManagerProcess implements AutoCloseable {
                         .replace('\0', ' ');
     }
 
-    /** Returns the combined output of all runs. */
+    /** Returns this manager's log output, across all restarts. */
     String output() throws IOException {
         StringBuilder output = new StringBuilder();
         for (int i = 1; i <= startCount; i++) {

@@ -165,7 +165,6 @@ class ManagerServerTest extends ClusterTestBase {
         }
     }
 
-    /** Returns an environment that wraps each log in a {@link FaultInjectingLog} and adds it to the given list. */
     private static ManagerDependencies faultInjectingEnvironment(List<FaultInjectingLog> logs) {
         return TestCluster.environment(config -> {
             FaultInjectingLog log = new FaultInjectingLog(ReplicatedLogFactory.jgroups(config));
@@ -237,7 +236,7 @@ class ManagerServerTest extends ClusterTestBase {
         assertTrue(Files.exists(cluster.dataDirectory("m1").resolve("settings.json")));
     }
 
-    /** Creates the data directory that an init leaves behind if it is killed before finishing. */
+    /** Creates the data directory of a manager that was killed during initialization. */
     private void simulateInterruptedInit(String name) throws Exception {
         cluster.init(name).close();
         for (String fileName : List.of("settings.json", "operator.json", "managers.json")) {

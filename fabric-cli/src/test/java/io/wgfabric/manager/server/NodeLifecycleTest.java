@@ -92,7 +92,7 @@ class NodeLifecycleTest extends ClusterTestBase {
         assertEquals("web-1", tokenRow.at("/lineage/0/name").asString());
     }
 
-    /** A stolen machine must not be able to rejoin with its old token. */
+    /** Tests that removing a node revokes its join token by default. A stolen machine must not be able to rejoin. */
     @Test
     void removalRevokesJoinTokenUnlessKept() throws Exception {
         JsonNode token = json("token", "create", "--role", "peer", "--uses", "5");

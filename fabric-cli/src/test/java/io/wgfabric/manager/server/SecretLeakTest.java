@@ -16,7 +16,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Certificates;
@@ -72,14 +72,15 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Scans all output of managers, a peer and an operator for leaked secrets (compare CVE-2023-47390, secrets in logs). A
- * harmless marker is registered like a secret, as a positive control that the scan would detect a leak.
+ * Tests that no secret leaks into any output. It scans the output of managers, a peer and an operator (compare
+ * CVE-2023-47390, secrets in logs). A harmless marker is registered like a secret, as a positive control that the scan
+ * would detect a leak.
  */
 @Timeout(300)
 class SecretLeakTest {
     private static final Pattern WIREGUARD_KEY = Pattern.compile("[A-Za-z0-9+/]{43}=");
 
-    /** A built-in metric that the scan must find, as a positive control, because metrics contain no caller input. */
+    /** A metric that is known to be in the metrics output. Finding it proves that the output was scanned. */
     private static final String METRICS_MARKER = "fabric_http_rejections_total{reason=\"token-malformed\"}";
 
     private static final String HEADERS_END = "\n\n";
@@ -158,7 +159,10 @@ class SecretLeakTest {
         assertSecretsOnlyInOwnerFiles();
     }
 
-    /** Returns what the scan should find in each output: mostly just the harmless marker string. */
+    /**
+     * Returns the expected scan findings for each output. Most outputs contain only a harmless string that the test
+     * planted.
+     */
     private static Map<String, Set<String>> expectedFindings(Set<String> outputs) {
         Map<String, Set<String>> expected = new TreeMap<>();
         for (String source : outputs) {
@@ -183,7 +187,7 @@ class SecretLeakTest {
         return expected;
     }
 
-    /** Registers a join token's signature, without which the token is useless, as a secret to search for. */
+    /** Adds a join token's signature to the secrets to scan for. The token is useless without it. */
     private void registerToken(String name, String token) {
         scanner.register(name, token.substring(token.lastIndexOf('.') + 1));
         assertEquals(Set.of(name), scanner.scan("x" + token + "y"));
@@ -210,7 +214,7 @@ class SecretLeakTest {
         assertTrue(scanner.names().containsAll(List.of("authority-key", "token-key", "config-key", "preshared-key-1")));
     }
 
-    /** Enables pre-shared keys and fetches one with the peer's credentials. */
+    /** Enables pre-shared keys. Then fetches one key, authenticated as the peer. */
     private void enablePresharedKeys(ManagerServer server) throws Exception {
         String admin = adminCredential();
         send(server, "PUT", "/v1/mesh/preshared-keys", admin, "{\"on\":true}");
@@ -359,7 +363,6 @@ class SecretLeakTest {
         outputs.put("wrong passphrase", stackTrace(error));
     }
 
-    /** Returns the concatenated snapshot files, or all other files, of a manager's Raft directory. */
     private static byte[] readRaftFiles(Path raft, boolean snapshots) throws IOException {
         ByteArrayOutputStream buffer = new ByteArrayOutputStream();
         try (Stream<Path> files = Files.walk(raft)) {
@@ -372,7 +375,7 @@ class SecretLeakTest {
         return buffer.toByteArray();
     }
 
-    /** Asserts that each secret occurs only in its owner's file. */
+    /** Asserts that each secret occurs only in the file that is meant to store it. */
     private void assertSecretsOnlyInOwnerFiles() throws IOException {
         TreeSet<String> expected = new TreeSet<>(List.of(
                 "m1/operator.json: operator",
@@ -390,7 +393,6 @@ class SecretLeakTest {
         assertEquals(expected, findings);
     }
 
-    /** Secrets belong in a process's environment, which only its owner can read, not on its command line. */
     @Test
     @Tag("integration")
     void processListContainsNoSecrets() throws Exception {
@@ -423,7 +425,7 @@ class SecretLeakTest {
                 token,
                 Role.PEER,
                 null,
-                new NodeKeys(
+                new NodePublicKeys(
                         PrivateKey.generate(new SecureRandom()).publicKey(),
                         PrivateKey.generate(new SecureRandom()).publicKey()),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),

@@ -26,7 +26,10 @@ public final class PacketFilterCompiler {
         this.pools = List.copyOf(pools);
     }
 
-    /** Returns the allow rules for traffic to a node and its subnet routes, which include a /0 for an exit node. */
+    /**
+     * Returns the firewall allow rules for traffic to a node and its subnets. The subnet routes of an exit node include
+     * a /0.
+     */
     public List<FilterRule> compile(TrafficEndpoint node, List<Prefix> subnetRoutes) {
         List<FilterRule> filter = new ArrayList<>();
         for (int i = 0; i < rules.size(); i++) {
@@ -45,7 +48,10 @@ public final class PacketFilterCompiler {
         return filter;
     }
 
-    /** Returns the allow rules that a gateway applies for devices (and their subnets), which have no packet filter. */
+    /**
+     * Returns the firewall allow rules for traffic to agentless WireGuard clients. Their gateway enforces the rules,
+     * which also cover the clients' subnets.
+     */
     public List<FilterRule> compileForDevices(List<TrafficEndpoint> devices, List<Prefix> subnetRoutes) {
         List<FilterRule> filter = new ArrayList<>();
         for (int i = 0; i < rules.size(); i++) {
@@ -61,7 +67,7 @@ public final class PacketFilterCompiler {
         return filter;
     }
 
-    /** Returns the parts of a node's subnet routes that the selectors match. */
+    /** Returns the address ranges that are both in a node's subnet routes and among an ACL rule's destinations. */
     private static List<Prefix> matchingSubnets(List<PolicySelector> to, List<Prefix> subnetRoutes) {
         TreeSet<Prefix> matches = new TreeSet<>();
         for (PolicySelector selector : to) {

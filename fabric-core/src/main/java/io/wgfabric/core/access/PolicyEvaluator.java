@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Evaluates an access policy against a fixed set of nodes. Immutable. */
 public final class PolicyEvaluator {
-    /** The most groups of equivalent nodes to compare pairwise when a policy changes. More would take seconds. */
+    /**
+     * The maximum number of node groups in the impact analysis of a policy change. Nodes that match the same rules form
+     * one group. More groups would take seconds to analyze.
+     */
     private static final int MAX_NODE_CLASSES = 2_000;
 
     private static final List<PortRange> ALL_PORTS =
@@ -31,7 +34,7 @@ public final class PolicyEvaluator {
     private final List<AccessRule> rules;
     private final Collection<TrafficEndpoint> nodes;
 
-    /** Creates an evaluator for a policy that has no {@link AccessPolicy#validationError}. */
+    /** Creates an evaluator for an access policy. The policy must have no {@link AccessPolicy#validationError}. */
     public PolicyEvaluator(AccessPolicy policy, Collection<TrafficEndpoint> nodes) {
         this.policy = policy;
         rules = policy.expandedRules();
@@ -83,7 +86,7 @@ public final class PolicyEvaluator {
         return ports == null ? List.of() : ports;
     }
 
-    /** Returns the nodes or subnets that an ACL selector matches, or a placeholder if no such node exists yet. */
+    /** Returns the nodes or subnets that an ACL selector matches. A selector without a match yields a placeholder. */
     private List<TrafficEndpoint> resolve(PolicySelector selector) {
         List<TrafficEndpoint> endpoints = new ArrayList<>();
         for (PolicySelector member : policy.expandGroups(List.of(selector))) {
@@ -105,7 +108,9 @@ public final class PolicyEvaluator {
         };
     }
 
-    /** Returns whether the policy allows any port for any source and destination, or all if {@code requireAll}. */
+    /**
+     * Returns whether the policy allows the given traffic. A partial match suffices unless {@code requireAll} is set.
+     */
     private boolean isAllowed(
             List<TrafficEndpoint> from, List<TrafficEndpoint> to, PortRange ports, boolean requireAll) {
         List<AccessRule> relevantRules = rules.stream()
@@ -129,7 +134,10 @@ public final class PolicyEvaluator {
         return ports == null ? ALL_PORTS : ports;
     }
 
-    /** Returns the indexes of the rules that match an endpoint as their source or as their destination. */
+    /**
+     * Returns the indexes of the rules that match an endpoint. {@code asSource} selects whether to match each rule's
+     * source or its destination.
+     */
     private static BitSet matchingRules(List<AccessRule> rules, TrafficEndpoint endpoint, boolean asSource) {
         BitSet matches = new BitSet(rules.size());
         for (int i = 0; i < rules.size(); i++) {
@@ -139,13 +147,13 @@ public final class PolicyEvaluator {
         return matches;
     }
 
-    /** A group of nodes that match the same ACL rules in both the new and the old access policy. */
+    /** A group of nodes that match the same ACL rules. This holds for both the old and the new policy. */
     private record EquivalentNodeGroup(
             BitSet newSourceRules, BitSet newTargetRules, BitSet oldSourceRules, BitSet oldTargetRules) {}
 
     /**
-     * Returns how connectivity changes if this policy replaces the previous one, or null if too costly to compute. A
-     * null {@code previous} policy allowed all traffic.
+     * Computes the connectivity changes between the previous policy and this policy. Returns null if that is too
+     * costly. A null {@code previous} policy allowed all traffic.
      */
     public @Nullable ConnectivityChange impactComparedTo(@Nullable AccessPolicy previous) {
         List<AccessRule> oldRules = previous == null

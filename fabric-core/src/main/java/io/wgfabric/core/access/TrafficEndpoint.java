@@ -11,7 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source or destination of a traffic flow, as seen by an access policy: a node, a routed subnet or the internet.
+ * A traffic source or destination in an access policy check. It is a node, a routed subnet or the internet.
  *
  * @param name the node name; null for a subnet
  * @param role the node role; null for a subnet
@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 public record TrafficEndpoint(
         @Nullable NodeName name, @Nullable Role role, Set<String> tags, List<Prefix> prefixes) {
     /**
-     * The prefixes that are not reachable through an exit node: "this network", loopback, private, link-local and
-     * multicast ranges (RFC 6890), and all of IPv6 except global unicast (RFC 4291 section 2.4).
+     * The IP ranges that are not part of the public internet. They are not reachable through an exit node: "this
+     * network", loopback, private, link-local and multicast ranges (RFC 6890), and all of IPv6 except global unicast
+     * (RFC 4291 section 2.4).
      */
     public static final List<Prefix> NON_INTERNET_PREFIXES = List.of(
             Prefix.parse("0.0.0.0/8"),

@@ -35,7 +35,7 @@ public final class Backup {
     private static final String PURPOSE = "backup";
 
     /**
-     * The plaintext header of a backup, which can be trusted only after the backup has been decrypted.
+     * The plaintext header of a backup. It can be trusted only after the backup has been decrypted.
      *
      * @param taken the creation time, by the clock of the manager that made the backup
      * @param digest the SHA-256 of the state
@@ -101,7 +101,7 @@ public final class Backup {
     /** Parses a backup file without decrypting it. Throws {@link BackupException} if it is malformed. */
     public static Backup parse(byte[] file) {
         if (file.length < MAGIC.length + 1 || !Arrays.equals(MAGIC, 0, MAGIC.length, file, 0, MAGIC.length)) {
-            throw new BackupException("not a fabric backup file");
+            throw new BackupException("not a WireGuard Fabric backup file");
         }
         ByteBuffer in = ByteBuffer.wrap(file).position(MAGIC.length);
         int version = in.get();
@@ -179,7 +179,7 @@ public final class Backup {
                 && cluster.level() == header.level()
                 && state.revision().equals(header.revision());
         if (!matchesHeader) {
-            throw new BackupException("state in the backup does not match its header");
+            throw new BackupException("backup is corrupt: its cluster state does not match its header");
         }
         if (!state.audit().isIntact() || !state.routineAudit().isIntact()) {
             throw new BackupException("audit log in the backup has a broken hash chain");

@@ -21,8 +21,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Jackson 2 module that reads and writes fabric types in the REST API's JSON format. {@code findAndRegisterModules()}
- * discovers it as a service. The application must provide the Jackson 2 dependency.
+ * A Jackson 2 module that reads and writes this library's types in the REST API's JSON format. {@code
+ * findAndRegisterModules()} discovers it as a service. The application must provide the Jackson 2 dependency.
  */
 public final class Jackson2Module extends com.fasterxml.jackson.databind.Module {
     public Jackson2Module() {}

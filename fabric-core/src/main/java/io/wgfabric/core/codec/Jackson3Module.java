@@ -22,8 +22,8 @@ import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.ser.Serializers;
 
 /**
- * A Jackson 3 module that reads and writes fabric types in the REST API's JSON format. {@code findAndAddModules()} and
- * Spring Boot discover it as a service.
+ * A Jackson 3 module that reads and writes this library's types in the REST API's JSON format. {@code
+ * findAndAddModules()} and Spring Boot discover it as a service.
  */
 public final class Jackson3Module extends JacksonModule {
     public Jackson3Module() {}

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * Converts fabric types to and from plain maps, lists, strings and numbers. This lets an application's Jackson mapper
- * use the REST API's JSON format regardless of its own settings.
+ * Converts this library's types to and from plain maps, lists, strings and numbers. This lets an application's Jackson
+ * mapper use the REST API's JSON format regardless of its own settings.
  */
 final class JacksonValueConverter {
     static final String MODULE_NAME = "wgfabric";

@@ -35,8 +35,8 @@ import tools.jackson.core.util.JsonParserDelegate;
 import tools.jackson.databind.DeserializationFeature;
 
 /**
- * Reads and writes Java records as JSON without Jackson data binding, so that an agent loads fewer classes. The format
- * is the same as that of {@link Json}. Unsupported types fall back to {@link Json}.
+ * A JSON codec for Java records. It avoids Jackson data binding so that an agent loads fewer classes. The format is the
+ * same as that of {@link Json}. Unsupported types fall back to {@link Json}.
  *
  * <p>Parsing is stricter than data binding: it rejects strings or fractions for integers, enum ordinals and duplicate
  * fields.
@@ -44,7 +44,10 @@ import tools.jackson.databind.DeserializationFeature;
 public final class JsonRecordCodec {
     private static final int MAX_DEPTH = 32;
 
-    /** Large because a signed netmap is a single JSON string. Network readers limit the body size themselves. */
+    /**
+     * The maximum length of a JSON string. It must be large enough for a signed netmap. Network readers limit the body
+     * size themselves.
+     */
     private static final int MAX_STRING_LENGTH = 64 << 20;
 
     static final JsonFactory FACTORY = JsonFactory.builder()

@@ -31,7 +31,7 @@ import tools.jackson.core.exc.StreamReadException;
 
 /** Reads and writes values of one Java type as JSON. */
 abstract class JsonTypeAdapter {
-    /** Adapters by type; null marks an unsupported type. */
+    /** The cached JSON adapter for each Java type. A null value marks an unsupported type. */
     private static final Map<Type, @Nullable JsonTypeAdapter> CACHE = new HashMap<>();
 
     /** Reads one JSON value, advancing the parser from the value's first token to its last. */
@@ -91,7 +91,10 @@ abstract class JsonTypeAdapter {
         return null;
     }
 
-    /** Returns the adapter for a record, or null for a polymorphic record such as a command, which needs a type tag. */
+    /**
+     * Returns the JSON adapter for a record class. Null for a polymorphic record such as a command, which needs a type
+     * tag.
+     */
     private static @Nullable JsonTypeAdapter forRecord(Class<?> type) {
         if (type == Revision.class) {
             return new ConvertingAdapter<>(Revision.class, Long.class, Revision::number, Revision::new);
@@ -183,7 +186,7 @@ abstract class JsonTypeAdapter {
         }
     }
 
-    /** Creates a value and reports validation failures as JSON parse errors. */
+    /** Calls a factory to create a deserialized value. Validation failures become JSON parse errors. */
     private static Object create(JsonParser in, Supplier<Object> factory) {
         try {
             return factory.get();
@@ -291,7 +294,8 @@ abstract class JsonTypeAdapter {
                 constructor = type.getDeclaredConstructor(types);
                 constructor.setAccessible(true);
             } catch (NoSuchFieldException | NoSuchMethodException e) {
-                throw new IllegalStateException("record is missing a component field or its canonical constructor", e);
+                throw new IllegalStateException(
+                        "cannot find a field or the canonical constructor of record " + type.getName(), e);
             }
         }
 
@@ -315,7 +319,7 @@ abstract class JsonTypeAdapter {
                     values[index] = adapters[index].read(in);
                 }
             }
-            require(in, in.currentToken() == JsonToken.END_OBJECT, "the end of the object");
+            require(in, in.currentToken() == JsonToken.END_OBJECT, "a closing '}' for the JSON object");
             for (int i = 0; i < components.length; i++) {
                 boolean optional = !components[i].getType().isPrimitive();
                 require(in, values[i] != null || optional, "'" + components[i].getName() + "'");
@@ -346,7 +350,7 @@ abstract class JsonTypeAdapter {
             try {
                 return fields[index].get(value);
             } catch (IllegalAccessException e) {
-                throw new IllegalStateException("cannot access record field", e);
+                throw new IllegalStateException("cannot access record field " + fields[index], e);
             }
         }
     }

@@ -9,7 +9,7 @@ import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.NodeRouting;
 import io.wgfabric.api.security.Actor;
 import java.time.Duration;
@@ -25,7 +25,7 @@ public record SerializedNode(
         Role role,
         Node.State state,
         List<Address> addresses,
-        NodeKeys keys,
+        NodePublicKeys keys,
         NodeEndpoints endpoints,
         @Nullable ManagerEndpoints services,
         SortedSet<String> tags,

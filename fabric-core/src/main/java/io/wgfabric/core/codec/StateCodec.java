@@ -56,7 +56,10 @@ public final class StateCodec {
         return Bytes.sha256(encode(state));
     }
 
-    /** Returns a hash of a command and its submitter, to tell a retry from a reuse of the request ID. */
+    /**
+     * Returns a hash of a command and its submitter. The hash distinguishes a retry from a different request with the
+     * same request ID.
+     */
     public static Bytes fingerprint(CommandEnvelope envelope) {
         Actor actor = envelope.actor();
         return Bytes.sha256(

@@ -78,7 +78,7 @@ record StateSnapshot(
         }
     }
 
-    /** An IP address that cannot be allocated for a while: it was released, or is reserved for the join token. */
+    /** A temporarily blocked IP address. It was recently released, or is reserved for {@code token}. */
     record CooldownAddress(
             Address address, Instant until, @Nullable TokenId token) {}
 
@@ -135,8 +135,8 @@ record StateSnapshot(
     private static CompletedRequest toCompletedRequest(IdempotencyTable table, IdempotencyTable.RequestKey key) {
         IdempotencyTable.StoredOutcome entry = table.outcomes().get(key);
         if (entry == null) {
-            throw new IllegalStateException(
-                    "cannot write the state snapshot: the request table has no stored outcome for request " + key);
+            throw new IllegalStateException("cannot write the state snapshot: request " + key
+                    + " is recorded as completed, but its result is missing");
         }
         return new CompletedRequest(key, entry.fingerprint(), entry.outcome(), entry.time());
     }

@@ -56,7 +56,10 @@ public final class CertificateAuthority {
     private final Duration nodeCertLifetime;
     private volatile @Nullable ValidityPeriod lastValidity;
 
-    /** The validity period of all certificates issued in one second, cached because encoding times is slow. */
+    /**
+     * A cached certificate validity period. Certificates issued in the same second share it, because encoding times is
+     * slow.
+     */
     private record ValidityPeriod(long second, Duration lifetime, Time notBefore, Time notAfter) {
         static ValidityPeriod of(@Nullable ValidityPeriod last, Instant now, Duration lifetime) {
             if (last != null && last.second == now.getEpochSecond() && last.lifetime.equals(lifetime)) {
@@ -87,8 +90,9 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Issues a certificate for the next CA's key, so that nodes that trust this CA also trust its successor. It has the
-     * shared subject name and is valid until this CA's certificate expires ("new with old", RFC 4210 section 4.4.1).
+     * Cross-signs the next CA's public key. Nodes that trust this CA then also trust its successor. The certificate has
+     * the shared subject name and is valid until this CA's certificate expires ("new with old", RFC 4210 section
+     * 4.4.1).
      */
     public X509Certificate crossCertify(PublicKey next, Instant now) {
         X500Name name =
@@ -117,7 +121,10 @@ public final class CertificateAuthority {
         return sign(builder, signer);
     }
 
-    /** Adds the key identifiers with which strict verifiers find the issuer (RFC 5280 sections 4.2.1.1, 4.2.1.2). */
+    /**
+     * Adds the key identifier extensions to a certificate. Strict verifiers need them to find the issuer (RFC 5280
+     * sections 4.2.1.1, 4.2.1.2).
+     */
     private static void addKeyIdentifiers(
             X509v3CertificateBuilder builder, PublicKey subject, @Nullable PublicKey issuer) throws CertIOException {
         try {
@@ -161,7 +168,10 @@ public final class CertificateAuthority {
         return signEncoded(builder, key);
     }
 
-    /** Issues a certificate that is valid only for signing netmaps, with the given version of the signing key. */
+    /**
+     * Issues a certificate that is valid only for signing netmaps. {@code generation} is the version of the signing
+     * key.
+     */
     public X509Certificate issueNetmapSigner(ClusterId cluster, int generation, PublicKey subject, Instant now) {
         X509v3CertificateBuilder builder = leafBuilder(CONFIG_SIGNER, cluster, subject, now, CA_LIFETIME);
         try {
@@ -174,7 +184,7 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Returns the signing key version (generation) in a netmap signer's certificate. The result is empty if the
+     * Returns the key version (generation) stated in a netmap signing certificate. The result is empty if the
      * certificate is not a netmap signer certificate of this cluster. The caller must have verified the issuer.
      */
     public static OptionalInt netmapSignerGeneration(X509Certificate certificate, ClusterId cluster) {
@@ -249,7 +259,7 @@ public final class CertificateAuthority {
     /** Verifies a CSR's signature (RFC 2986 section 4.2). BouncyCastle's verifier would compute it twice. */
     private static boolean isSignedBy(PKCS10CertificationRequest csr, PublicKey key)
             throws GeneralSecurityException, IOException {
-        Signature signature = SignatureProviders.ecdsa();
+        Signature signature = SignatureProviderSelector.ecdsa();
         signature.initVerify(key);
         signature.update(csr.toASN1Structure().getCertificationRequestInfo().getEncoded(ASN1Encoding.DER));
         return csr.getSignatureAlgorithm().getAlgorithm().equals(EcdsaSigner.ALGORITHM.getAlgorithm())
@@ -262,14 +272,17 @@ public final class CertificateAuthority {
 
     private static Bytes signEncoded(X509v3CertificateBuilder builder, PrivateKey key) {
         try {
-            return Bytes.of(builder.build(new EcdsaSigner(SignatureProviders.ecdsa(), key))
+            return Bytes.of(builder.build(new EcdsaSigner(SignatureProviderSelector.ecdsa(), key))
                     .getEncoded());
         } catch (GeneralSecurityException | IOException e) {
             throw new CryptoException("cannot sign the certificate", e);
         }
     }
 
-    /** Returns a random serial number of up to 128 bits; it must be positive and unique (RFC 5280 section 4.1.2.2). */
+    /**
+     * Returns a random certificate serial number of up to 128 bits. Serial numbers must be positive and unique (RFC
+     * 5280 section 4.1.2.2).
+     */
     private static BigInteger randomSerial() {
         return new BigInteger(127, RANDOM).add(BigInteger.ONE);
     }

@@ -8,10 +8,13 @@ import java.time.Instant;
 
 /** Decides when a node certificate is renewed. This depends only on the certificate, so it survives restarts. */
 public final class CertificateRenewalPolicy {
-    /** How long after its expiry a node certificate is still accepted, solely for requesting a new one. */
+    /** How long an expired node certificate can still be used to request a new one. It is accepted for nothing else. */
     public static final Duration GRACE_PERIOD = Duration.ofDays(30);
 
-    /** After a CA rotation, a certificate is replaced within its lifetime divided by this number. */
+    /**
+     * Limits the delay before a certificate is replaced after a CA rotation. The limit is the certificate's lifetime
+     * divided by this number.
+     */
     private static final long REISSUE_WINDOW_DIVISOR = 2_880;
 
     private static final Duration MAX_REISSUE_WINDOW = Duration.ofSeconds(30);
@@ -28,8 +31,8 @@ public final class CertificateRenewalPolicy {
     }
 
     /**
-     * Returns the renewal time: two thirds into the certificate's lifetime, minus jitter of up to a tenth. The jitter
-     * comes from the certificate's hash and spreads out nodes that joined together.
+     * Returns the time at which a certificate should be renewed. That is two thirds into its lifetime, minus jitter of
+     * up to a tenth. The jitter comes from the certificate's hash and spreads out nodes that joined together.
      */
     public static Instant dueAt(X509Certificate certificate) {
         long lifetimeMillis = lifetimeMillis(certificate);
@@ -37,7 +40,10 @@ public final class CertificateRenewalPolicy {
                 .plusMillis(lifetimeMillis * 2 / 3 - jitterMillis(certificate, lifetimeMillis / 10));
     }
 
-    /** Returns when to replace a certificate after a CA rotation: within 30 seconds, or less if it is short-lived. */
+    /**
+     * Returns when to replace a certificate after a CA rotation. The delay is at most 30 seconds, and less for a
+     * short-lived certificate.
+     */
     public static Instant reissueAt(X509Certificate certificate, Instant now) {
         return now.plusMillis(jitterMillis(
                 certificate,

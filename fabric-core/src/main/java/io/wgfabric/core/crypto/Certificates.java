@@ -64,7 +64,8 @@ public final class Certificates {
     public static Bytes createCsr(KeyPair keyPair) {
         try {
             return Bytes.of(new JcaPKCS10CertificationRequestBuilder(new X500Name("CN=node"), keyPair.getPublic())
-                    .build(new EcdsaSigner(Signature.getInstance(SignatureProviders.ECDSA), keyPair.getPrivate()))
+                    .build(new EcdsaSigner(
+                            Signature.getInstance(SignatureProviderSelector.ECDSA), keyPair.getPrivate()))
                     .getEncoded());
         } catch (GeneralSecurityException | IOException e) {
             throw new CryptoException("cannot create the CSR", e);

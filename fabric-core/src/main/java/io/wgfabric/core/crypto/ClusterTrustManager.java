@@ -35,7 +35,7 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
         return () -> trustBundle;
     }
 
-    /** Creates a trust manager that consults the trusted CAs and the node filter again for each TLS handshake. */
+    /** Creates a TLS trust manager. Each handshake uses the current {@code trustBundle} and {@code identityFilter}. */
     public ClusterTrustManager(
             Supplier<TrustBundle> trustBundle,
             ClusterId cluster,
@@ -58,8 +58,8 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
     }
 
     /**
-     * Returns a copy that notifies the listener whenever a certificate comes from a new, cross-certified CA. Some nodes
-     * have no other way to learn of a CA rotation.
+     * Returns a copy of this trust manager that reports new CAs to a listener. The listener runs whenever a certificate
+     * comes from a new, cross-certified CA. Some nodes have no other way to learn of a CA rotation.
      */
     public ClusterTrustManager withNewCaListener(Consumer<X509Certificate> listener) {
         return new ClusterTrustManager(trustBundle, cluster, identityFilter, clock, listener);
@@ -89,7 +89,7 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
         }
     }
 
-    /** Verifies a certificate chain and returns its node identity, even if the leaf is outside its validity period. */
+    /** Verifies a certificate chain, ignoring the leaf's validity period. Returns the node identity. */
     public NodeIdentity verifyIgnoringValidity(X509Certificate[] chain) throws CertificateException {
         var unused = trustBundle.get().issuer(chain, clock.instant());
         return verifyLeaf(chain[0]);

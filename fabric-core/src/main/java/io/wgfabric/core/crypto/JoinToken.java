@@ -21,8 +21,8 @@ import org.jose4j.jwt.consumer.JwtConsumerBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The claims of a join token, which is a JWT (RFC 7519): the cluster ID, the CA pin, the manager addresses and the ID
- * of the token in the replicated state. The remaining uses are tracked only in the state.
+ * The claims of a join token, which is a JWT (RFC 7519). They include the cluster ID, the CA pin, the manager addresses
+ * and the token's ID in the replicated state. The remaining uses are tracked only in the state.
  *
  * @param managers the {@code HOST:PORT} of each REST API; empty if the embedding application admits nodes itself
  * @param pools the address pools when the token was issued, so that a host can check compatibility before it joins; may
@@ -66,7 +66,7 @@ public record JoinToken(
     }
 
     /**
-     * Parses a token without verifying its signature, as a joining node must because it has no cluster key yet. Use the
+     * Parses a token without verifying its signature. A joining node has no cluster key to verify it with yet. Use the
      * result only to find a server that matches the CA pin; that server verifies the token.
      *
      * @throws CryptoException if the text is not a join token; the message is suitable for users
@@ -88,8 +88,9 @@ public record JoinToken(
     }
 
     /**
-     * Returns whether the text is three canonical Base64url parts, without padding, line breaks or unused bits (RFC
-     * 7515 section 2). jose4j also accepts other encodings, which would make tokens malleable.
+     * Returns whether the text is a JWS in canonical compact form. It must have three Base64url parts, without padding,
+     * line breaks or unused bits (RFC 7515 section 2). jose4j also accepts other encodings, which would make tokens
+     * malleable.
      */
     private static boolean isCompact(String text) {
         String[] parts = text.split("\\.", -1);

@@ -28,10 +28,10 @@ public final class JoinTokenCodec {
     private final PrivateKey signingKey;
     private final List<JwtConsumer> consumers;
 
-    /** A verified token, keyed by hash so that the secret is not retained. */
+    /** A cached, verified join token. It is identified by its hash, so that the secret is not retained. */
     private record CachedToken(Bytes hash, Verification.Valid valid) {}
 
-    /** The last verified join token, cached because many nodes join with the same one and verifying is slow. */
+    /** The most recently verified join token. Cached because many nodes share a token and verifying is slow. */
     private volatile @Nullable CachedToken lastValid;
 
     public JoinTokenCodec(ClusterId cluster, PrivateKey signingKey, PublicKey verifyingKey) {
@@ -51,7 +51,7 @@ public final class JoinTokenCodec {
                 .setExpectedAudience(JoinToken.AUDIENCE)
                 .setExpectedIssuer(cluster.text())
                 .setVerificationKey(verifyingKey)
-                .setJwsProviderContext(SignatureProviders.joseContext())
+                .setJwsProviderContext(SignatureProviderSelector.joseContext())
                 .setJwsAlgorithmConstraints(new AlgorithmConstraints(ConstraintType.PERMIT, AlgorithmIdentifiers.EDDSA))
                 .setRequireJwtId()
                 .setRequireExpirationTime()
@@ -66,7 +66,7 @@ public final class JoinTokenCodec {
         jws.setHeader("typ", JoinToken.TYPE);
         jws.setAlgorithmHeaderValue(AlgorithmIdentifiers.EDDSA);
         jws.setPayload(token.claims().toJson());
-        jws.setProviderContext(SignatureProviders.joseContext());
+        jws.setProviderContext(SignatureProviderSelector.joseContext());
         jws.setKey(signingKey);
         try {
             return jws.getCompactSerialization();

@@ -11,7 +11,7 @@ import org.bouncycastle.crypto.hpke.HPKE;
 import org.bouncycastle.crypto.hpke.HPKEContextWithEncapsulation;
 
 /**
- * The key pair with which secrets are encrypted (wrapped) for one manager. It uses HPKE (RFC 9180) in base mode with
+ * A manager's key pair for receiving encrypted (wrapped) secrets. It uses HPKE (RFC 9180) in base mode with
  * DHKEM(P-256, HKDF-SHA256), HKDF-SHA256 and AES-256-GCM. Base mode does not authenticate the sender; the log does, by
  * accepting wrapped keys only from actors that may rotate them. Not used for signing or TLS. Thread-safe.
  */
@@ -58,8 +58,8 @@ public final class ManagerEncryptionKey {
     }
 
     /**
-     * Encrypts a secret for the manager with the given P-256 public key. Decryption requires the same purpose, which
-     * should identify the secret, its version and the recipient.
+     * Encrypts a secret with a manager's P-256 public key. Decryption requires the same purpose, which should identify
+     * the secret, its version and the recipient.
      */
     public static Bytes wrap(Bytes recipient, String purpose, byte[] secret) {
         try {
@@ -71,7 +71,8 @@ public final class ManagerEncryptionKey {
             ByteBuffer out = ByteBuffer.allocate(1 + point.length + ciphertext.length);
             return Bytes.of(out.put(VERSION).put(point).put(ciphertext).array());
         } catch (InvalidCipherTextException | RuntimeException e) {
-            throw new CryptoException("cannot wrap the key: the recipient's public key is not a P-256 point", e);
+            throw new CryptoException(
+                    "cannot encrypt a secret for a manager: its public key is not a valid P-256 key", e);
         }
     }
 
@@ -79,8 +80,8 @@ public final class ManagerEncryptionKey {
     public byte[] unwrap(String purpose, Bytes wrapped) {
         byte[] in = wrapped.toArray();
         if (in.length <= 1 + ManagerEndpoints.KEY_BYTES || in[0] != VERSION) {
-            throw new CryptoException("cannot decrypt the wrapped key sent to this manager: the data"
-                    + " is corrupt (truncated, or of an unknown format version)");
+            throw new CryptoException("cannot decrypt the new key for the cluster's secrets: it is truncated or"
+                    + " has an unknown format");
         }
         byte[] point = Arrays.copyOfRange(in, 1, 1 + ManagerEndpoints.KEY_BYTES);
         byte[] ciphertext = Arrays.copyOfRange(in, 1 + ManagerEndpoints.KEY_BYTES, in.length);
@@ -88,7 +89,9 @@ public final class ManagerEncryptionKey {
             return suite().setupBaseR(point, keyPair, info(purpose)).open(new byte[0], ciphertext);
         } catch (InvalidCipherTextException | RuntimeException e) {
             throw new CryptoException(
-                    "cannot decrypt the wrapped key: it was encrypted for another manager or was modified", e);
+                    "cannot decrypt the new key for the cluster's secrets: it was encrypted "
+                            + "for another manager or was modified",
+                    e);
         }
     }
 

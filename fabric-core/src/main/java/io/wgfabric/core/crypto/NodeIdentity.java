@@ -18,7 +18,7 @@ public record NodeIdentity(ClusterId cluster, Role role, NodeId node) {
         return SCHEME + cluster + "/" + role.text() + "/" + node;
     }
 
-    /** Returns the identity in a certificate, or empty unless it has exactly one. */
+    /** Returns the node identity in a certificate. Empty if the certificate has none or several. */
     public static Optional<NodeIdentity> of(X509Certificate certificate) {
         List<String> uris = Certificates.uris(certificate).stream()
                 .filter(uri -> uri.startsWith(SCHEME))

@@ -58,7 +58,7 @@ public final class OperatorCredential {
         return Bytes.sha256(secret);
     }
 
-    /** Returns whether this credential belongs to the operator. Secrets are compared in constant time. */
+    /** Returns whether this credential's ID and secret match the stored ones. Secrets are compared in constant time. */
     public boolean authenticates(Operator operator) {
         return id.equals(operator.id())
                 && MessageDigest.isEqual(hash().toArray(), operator.secretHash().toArray());

@@ -31,7 +31,10 @@ public final class PassphraseCipher {
     private static final int ITERATIONS = 3;
     private static final int PARALLELISM = 4;
 
-    /** Limits the Argon2 cost read from a key file, so that a corrupt file cannot exhaust the host. */
+    /**
+     * The maximum Argon2 memory cost accepted from a key file. It keeps a corrupt file from exhausting the host's
+     * memory.
+     */
     private static final int MAX_MEMORY_KIB = 1 << 20;
 
     private static final int MAX_ITERATIONS = 16;

@@ -13,8 +13,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS trust manager of a joining node, which knows only the CA pin from its token. A server must present the pinned
- * CA and a manager certificate that chains to it. The CA is retained for later use. Thread-safe.
+ * The TLS trust manager of a joining node. It knows only the CA fingerprint (pin) from the join token. A server must
+ * present the pinned CA and a manager certificate that chains to it. The CA is retained for later use. Thread-safe.
  */
 public final class PinnedTrustManager extends X509ExtendedTrustManager {
     private final ClusterId cluster;

@@ -23,7 +23,10 @@ public final class ReloadableKeyManager extends X509ExtendedKeyManager {
     private final PrivateKey key;
     private volatile List<X509Certificate> chain;
 
-    /** Creates a key manager that also sends the issuer chain, for clients that know only the CA's fingerprint. */
+    /**
+     * Creates a TLS key manager that presents the full certificate chain. Clients that know only the CA's fingerprint
+     * need the chain.
+     */
     public ReloadableKeyManager(PrivateKey key, X509Certificate certificate, TrustBundle trustBundle) {
         this.key = key;
         chain = buildChain(certificate, trustBundle);

@@ -33,7 +33,8 @@ public final class SecretCipher {
     /** Creates a cipher with a copy of the given 32-byte AES key. */
     public SecretCipher(byte[] key) {
         if (key.length != KEY_BYTES) {
-            throw new CryptoException("sealing key must be " + KEY_BYTES + " bytes");
+            throw new CryptoException(
+                    "the sealing key, which encrypts cluster secrets, must be " + KEY_BYTES + " bytes");
         }
         this.key = new SecretKeySpec(key, "AES");
     }

@@ -17,9 +17,9 @@ public final class TlsContexts {
     private TlsContexts() {}
 
     /**
-     * Restricts TLS key exchange to P-256 for the entire process, unless the user has configured the groups. Every TLS
-     * implementation supports P-256 (RFC 8446 section 9.1), and offering more groups costs a client a second key pair
-     * per connection. Call this before TLS is first used, and never from library code.
+     * Restricts TLS key exchange to P-256 for the entire process. Does nothing if the user has configured the key
+     * exchange groups. Every TLS implementation supports P-256 (RFC 8446 section 9.1), and offering more groups costs a
+     * client a second key pair per connection. Call this before TLS is first used, and never from library code.
      */
     public static void restrictToP256() {
         if (System.getProperty(NAMED_GROUPS_PROPERTY) == null) {

@@ -45,8 +45,8 @@ public final class TrustBundle {
     }
 
     /**
-     * Creates a trust bundle from one CA or two consecutive ones, the active one first. Throws {@link CryptoException}
-     * for any other list.
+     * Creates a trust bundle from one or two CA certificates. The active CA comes first, and two CAs must have
+     * consecutive sequence numbers. Throws {@link CryptoException} for any other list.
      */
     public static TrustBundle of(List<CaCertificate> entries) {
         if (entries.isEmpty() || entries.size() > 2) {
@@ -54,7 +54,7 @@ public final class TrustBundle {
         }
         if (entries.size() == 2
                 && Math.abs(entries.get(0).generation() - entries.get(1).generation()) != 1) {
-            throw new CryptoException("CAs in a trust bundle must have consecutive generations");
+            throw new CryptoException("the old and new CA in a trust bundle must have consecutive sequence numbers");
         }
         List<TrustAnchor> anchors = new ArrayList<>();
         for (CaCertificate ca : entries) {
@@ -77,8 +77,8 @@ public final class TrustBundle {
     }
 
     /**
-     * Returns a bundle of the proposed CAs that are already trusted or cross-signed by a trusted CA. Others are
-     * dropped, so that a netmap signing key cannot introduce a CA.
+     * Returns a new trust bundle built from the proposed CAs. Keeps only those that are already trusted or cross-signed
+     * by a trusted CA, so that a netmap signing key cannot introduce a CA.
      *
      * @throws CryptoException if none of them is trusted
      */
@@ -121,20 +121,20 @@ public final class TrustBundle {
         return entries.stream().mapToInt(CaCertificate::generation);
     }
 
-    /** Returns whether this bundle is from a later CA rotation step than another. */
+    /** Returns whether this trust bundle is newer than another. The newer one reflects a later CA rotation step. */
     public boolean isNewerThan(TrustBundle other) {
         return ROTATION_ORDER.compare(this, other) > 0;
     }
 
-    /** Returns the version (generation) of the CA that issued a certificate, or 0 if it is not in this bundle. */
+    /** Returns the version number of the CA that issued a certificate. Returns 0 if that CA is not in this bundle. */
     public int generationOf(X509Certificate certificate) {
         TrustAnchor anchor = issuerOf(certificate);
         return anchor == null ? 0 : anchor.generation();
     }
 
     /**
-     * Returns the certificates to send after a leaf so that it chains to every CA that a peer may trust. Each certifies
-     * the preceding one (RFC 8446 section 4.4.2).
+     * Returns the CA certificates to send after a leaf certificate. They link the leaf to every CA that a peer may
+     * trust. Each certifies the preceding one (RFC 8446 section 4.4.2).
      */
     public List<X509Certificate> issuerChain(X509Certificate certificate) {
         TrustAnchor anchor = issuerOf(certificate);
@@ -162,8 +162,8 @@ public final class TrustBundle {
     }
 
     /**
-     * Returns the issuer of a chain's leaf: a trusted CA, or a new CA that a trusted one has cross-certified. The rest
-     * of the chain is ignored.
+     * Returns the CA that issued a chain's leaf certificate. This is a trusted CA, or a new CA that a trusted one has
+     * cross-certified. The rest of the chain is ignored.
      *
      * @param now the time at which a cross-certificate must be valid; the caller checks the leaf's validity period
      * @throws CertificateException if the leaf does not chain to a trusted CA
@@ -182,7 +182,10 @@ public final class TrustBundle {
         throw new CertificateException("certificate was not issued by this cluster's CA");
     }
 
-    /** Returns whether a certificate is a valid, self-issued CA certificate that a trusted CA has signed. */
+    /**
+     * Returns whether a certificate is a valid cross-certificate. That is a self-issued CA certificate signed by a
+     * trusted CA.
+     */
     private boolean isValidCrossCertificate(X509Certificate certificate, Instant now) {
         boolean[] usage = certificate.getKeyUsage();
         return CertificateRenewalPolicy.isValid(certificate, now)

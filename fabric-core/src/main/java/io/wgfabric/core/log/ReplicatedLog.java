@@ -12,22 +12,24 @@ import java.util.function.BiConsumer;
 public interface ReplicatedLog extends AutoCloseable {
 
     /**
-     * Restores the replica from the latest snapshot, replays later committed entries and starts participating in the
-     * cluster. Returns once the local log has been read; there may be no leader yet.
+     * Starts this member of the replicated log. Restores the replica from the latest snapshot, replays later committed
+     * entries and starts participating in the cluster. Returns once the local log has been read; there may be no leader
+     * yet.
      *
-     * @throws ReplicatedLogException if the stored log is corrupt or belongs to another member; the message explains the fix
+     * @throws ReplicatedLogException if the stored log is corrupt or belongs to another member; the message explains
+     *     the fix
      */
     void start(ReplicatedStateMachine replica);
 
     /**
-     * Appends a command through the leader and completes with the result of {@link ReplicatedStateMachine#apply} once the command is
-     * durable on a quorum and applied locally.
+     * Appends a command to the log through the leader. Completes with the result of {@link
+     * ReplicatedStateMachine#apply} once the command is durable on a quorum and applied locally.
      *
-     * <p>The stage always completes within the timeout. On failure, {@link ReplicatedLogException#outcome()} reports whether the
-     * command may still be applied. Commands must be idempotent.
+     * <p>The stage always completes within the timeout. On failure, {@link ReplicatedLogException#outcome()} reports
+     * whether the command may still be applied. Commands must be idempotent.
      *
-     * <p>The call waits during an election. If the quorum has been unreachable for longer, it fails immediately
-     * ({@link ReplicatedLogException#isNoQuorum()}), as do {@link #barrier}, {@link #addVoter} and {@link #removeVoter}. A
+     * <p>The call waits during an election. If the quorum has been unreachable for longer, it fails immediately ({@link
+     * ReplicatedLogException#isNoQuorum()}), as do {@link #barrier}, {@link #addVoter} and {@link #removeVoter}. A
      * command in flight to a leader that loses its quorum times out with an unknown outcome, unless a new leader
      * commits it first.
      */
@@ -46,8 +48,8 @@ public interface ReplicatedLog extends AutoCloseable {
     void onStatusChange(Runnable listener);
 
     /**
-     * Promotes a learner to voter once it has caught up; does nothing if it is already a voter. May be called on any
-     * member. Only one membership change runs at a time.
+     * Promotes a Raft learner to voter once it has caught up. Does nothing if it is already a voter. May be called on
+     * any member. Only one membership change runs at a time.
      */
     CompletionStage<Void> addVoter(String memberId, Duration timeout);
 
@@ -55,9 +57,9 @@ public interface ReplicatedLog extends AutoCloseable {
     CompletionStage<Void> removeVoter(String memberId, Duration timeout);
 
     /**
-     * Sends a datagram of at most {@value #MAX_DATAGRAM_BYTES} bytes to all other connected members, unordered and best
-     * effort. Datagrams carry heartbeat gossip and clock readings, so the cluster time stops if a multi-member log
-     * never delivers any.
+     * Sends a datagram to all other connected members. The size limit is {@value #MAX_DATAGRAM_BYTES} bytes. Delivery
+     * is unordered and best effort. Datagrams carry heartbeat gossip and clock readings, so the cluster time stops if a
+     * multi-member log never delivers any.
      */
     void broadcast(byte[] datagram);
 

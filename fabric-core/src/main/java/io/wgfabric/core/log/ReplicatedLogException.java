@@ -11,7 +11,10 @@ public final class ReplicatedLogException extends UnavailableException {
     public enum Outcome {
         /** The command was not applied and never will be; it is safe to retry. */
         NOT_APPLIED,
-        /** The command may have been applied or may be applied later; retry with the same request ID. */
+        /**
+         * The command's outcome is unknown. It may have been applied or may be applied later; retry with the same
+         * request ID.
+         */
         UNKNOWN
     }
 
@@ -39,7 +42,7 @@ public final class ReplicatedLogException extends UnavailableException {
         return isInDoubt() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
     }
 
-    /** Returns whether the command was rejected for lack of a quorum, in which case an immediate retry is pointless. */
+    /** Returns whether the command was rejected for lack of a quorum. If so, an immediate retry is pointless. */
     public boolean isNoQuorum() {
         return noQuorum;
     }

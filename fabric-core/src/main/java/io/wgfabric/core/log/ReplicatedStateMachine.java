@@ -2,7 +2,9 @@ package io.wgfabric.core.log;
 
 import java.util.function.Supplier;
 
-/** A deterministic state machine driven by a {@link ReplicatedLog}, one thread at a time and in log order. */
+/**
+ * A deterministic state machine driven by a {@link ReplicatedLog}. It is called by one thread at a time, in log order.
+ */
 public interface ReplicatedStateMachine {
 
     /**
@@ -14,8 +16,8 @@ public interface ReplicatedStateMachine {
     byte[] apply(long index, byte[] command);
 
     /**
-     * Validates a command that another member proposes and returns the bytes that the leader appends. May be called
-     * from any thread at any time.
+     * Validates a command proposed by another Raft member. Returns the bytes that the leader appends to the log. May be
+     * called from any thread at any time.
      *
      * @param member the proposer, as authenticated by its connection
      * @throws RuntimeException if no replica could apply the command, which is then dropped
@@ -34,6 +36,9 @@ public interface ReplicatedStateMachine {
     /** Replaces the entire state with a snapshot. */
     void restore(byte[] snapshot);
 
-    /** Called when the log stops for good after a disk error, a corrupt entry or an exception in {@link #apply}. */
+    /**
+     * Called when the replicated log stops permanently. The cause is a disk error, a corrupt entry or an exception in
+     * {@link #apply}.
+     */
     void onHalt(Throwable cause);
 }

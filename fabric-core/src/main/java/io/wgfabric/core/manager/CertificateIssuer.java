@@ -1,6 +1,6 @@
 package io.wgfabric.core.manager;
 
-import io.wgfabric.api.RejectedException;
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
@@ -29,9 +29,10 @@ public final class CertificateIssuer {
     }
 
     /**
-     * Issues a new certificate to a node that is not quarantined and has proved possession of its key over TLS.
+     * Renews a node's certificate. The node must not be quarantined, and must have proved possession of its key over
+     * TLS.
      *
-     * @throws RejectedException if the CSR is malformed or not for {@code currentKey}
+     * @throws CommandRejectedException if the CSR is malformed or not for {@code currentKey}
      */
     public CertificateResponse renew(Node node, PublicKey currentKey, Bytes csr) {
         PublicKey subject;
@@ -48,8 +49,8 @@ public final class CertificateIssuer {
                 keyring.trustBundle().entries());
     }
 
-    private static RejectedException invalid(String message) {
-        return new RejectedException(new Rejection(Reason.INVALID, message));
+    private static CommandRejectedException invalid(String message) {
+        return new CommandRejectedException(new Rejection(Reason.INVALID, message));
     }
 
     public static X509Certificate issue(ClusterKeyring keyring, Node node, PublicKey subject, InstantSource clock) {

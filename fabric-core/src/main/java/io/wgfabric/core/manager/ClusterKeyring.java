@@ -114,7 +114,7 @@ public final class ClusterKeyring {
         return tracking(() -> view, ignored -> sealer, nodeCertLifetime);
     }
 
-    /** Creates a keyring that decrypts the cluster's current private keys and follows later key rotations. */
+    /** Creates a keyring for the cluster's current private keys. It decrypts them and follows later key rotations. */
     public static ClusterKeyring tracking(
             Supplier<FabricView> views, Function<FabricView, SecretCipher> sealers, Duration nodeCertLifetime) {
         return new ClusterKeyring(views, sealers, nodeCertLifetime);
@@ -152,7 +152,7 @@ public final class ClusterKeyring {
                         trust.trustBundle().activeCa(), privateKey(view, sealer, caKey, "EC"), nodeCertLifetime));
     }
 
-    /** Returns the latest signing keys, or the previous ones while the latest cannot be decrypted. */
+    /** Returns the latest signing keys. Falls back to the previous keys while the latest cannot be decrypted. */
     private DecryptedSigningKeys currentKeys() {
         FabricView view = views.get();
         DecryptedSigningKeys current = unsealed;
@@ -217,7 +217,7 @@ public final class ClusterKeyring {
         return current.trustBundle();
     }
 
-    /** Returns the SHA-256 of the active CA's public key, with which a joining node verifies the cluster. */
+    /** Returns the SHA-256 of the active CA's public key. A joining node uses this hash to verify the cluster. */
     public Bytes pin() {
         return CaPin.of(ca().certificate());
     }
@@ -230,7 +230,7 @@ public final class ClusterKeyring {
         return currentKeys().signer();
     }
 
-    /** Creates a backup of the state, encrypted with the key that protects the cluster's secrets. */
+    /** Creates an encrypted backup of the cluster state. It uses the key that protects the cluster's secrets. */
     public byte[] backup(FabricState state, Instant now) {
         return Backup.seal(state, sealers.apply(OfflineStateLoader.viewOf(state)), now);
     }

@@ -12,7 +12,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CompletionStage;
 
-/** Submits the leader controller's commands. Failures are only logged, because a later tick retries. */
+/** Submits the commands of {@link LeaderController}. Failures are only logged, because a later tick retries. */
 final class CommandSubmitter {
     private static final Logger LOGGER = System.getLogger(CommandSubmitter.class.getName());
 
@@ -24,7 +24,7 @@ final class CommandSubmitter {
         this.clock = clock;
     }
 
-    /** Returns the time at which a command would be evaluated now, which is never before the cluster state's time. */
+    /** Returns the timestamp for a new command. This is the later of the local time and the replicated state's time. */
     Instant commandTime(FabricView view) {
         Instant now = clock.instant();
         return now.isBefore(view.time()) ? view.time() : now;

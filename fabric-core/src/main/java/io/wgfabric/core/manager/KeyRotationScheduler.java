@@ -27,15 +27,15 @@ import org.jspecify.annotations.Nullable;
 final class KeyRotationScheduler {
     static final int MAX_BATCH_SIZE = 8;
 
-    /** The number of nodes in the mesh for each key rotation that may start in the same batch. */
+    /** The number of nodes per additional concurrent key rotation. Larger clusters rotate more keys at once. */
     static final int NODES_PER_ROTATION = 16;
 
-    /** The minimum delay between rotation attempts for one node, after which an aborted rotation is retried. */
+    /** The minimum delay before a node's aborted key rotation is retried. */
     static final Duration RETRY_DELAY = Duration.ofMinutes(10);
 
     private final Map<NodeId, Attempt> attempts = new HashMap<>();
 
-    /** An attempt to rotate a node's keys, with the version of the pre-shared keys that was active at the time. */
+    /** The most recent attempt to rotate a node's keys. {@code generation} is the PSK version at its start. */
     private record Attempt(Instant startedAt, int generation) {}
 
     /** Returns the nodes that should start a key rotation. {@code now} is on the cluster state's clock. */
@@ -90,7 +90,10 @@ final class KeyRotationScheduler {
                 || node.keys().generation(InterfaceSlot.SPARE) != generation;
     }
 
-    /** Returns whether a node's retry delay has elapsed. Attempts for another PSK generation are ignored. */
+    /**
+     * Returns whether enough time has passed to retry a node's key rotation. Attempts for another PSK generation are
+     * ignored.
+     */
     private boolean mayRetry(Node node, @Nullable Duration maxAge, int generation, Instant now) {
         Attempt last = attempts.get(node.id());
         Duration delay = maxAge != null && maxAge.compareTo(RETRY_DELAY) < 0 ? maxAge : RETRY_DELAY;

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 
 /**
- * The control loop on the Raft leader, which runs one controller per concern.
+ * The control loop that runs on the Raft leader. It delegates each task to a separate controller.
  *
  * <p>Ticks are level-triggered and idempotent, so a new leader resumes where the old one stopped. Confined to the
  * thread that calls {@link #tick}.
@@ -19,23 +19,23 @@ public final class LeaderController {
     /** The interval between runs of the leader's control loop while work is in progress. */
     public static final Duration TICK_INTERVAL = Duration.ofMillis(200);
 
-    /** The wait for in-flight packets before a WireGuard key is replaced, counted from when all nodes are ready. */
+    /** How long a key rotation waits for in-flight packets after all nodes have applied its current phase. */
     public static final Duration DRAIN_DELAY = Duration.ofMillis(500);
 
-    /** The maximum duration of a rotation phase, so that one stuck node cannot block the others. */
+    /** The time limit for one phase of a node's key rotation. It keeps a stuck node from blocking other nodes. */
     public static final Duration PHASE_TIMEOUT = Duration.ofMinutes(4);
 
     /**
-     * How long a node must have sent no heartbeat before a key rotation proceeds without it. This exceeds the offline
-     * threshold because a node's tunnels may work while its heartbeats are late or lost, and it drops packets if the
-     * old key is removed.
+     * How long a key rotation waits for a node that sends no heartbeats. It is measured from the last heartbeat. This
+     * exceeds the offline threshold because a node's tunnels may work while its heartbeats are late or lost, and it
+     * drops packets if the old key is removed.
      */
     public static final Duration SKIP_SILENT_AFTER = Duration.ofMinutes(1);
 
     private final Fabric fabric;
     private final ReplicatedLog log;
-    private final VoterController voters;
-    private final FeatureLevelController featureLevel;
+    private final RaftVoterController voters;
+    private final FeatureLevelUpgradeController featureLevel;
     private final SigningKeyController signingKeys;
     private final NodeKeyRotationController keyRotations;
     private final RouteFailoverController failover;
@@ -46,15 +46,18 @@ public final class LeaderController {
         this.fabric = fabric;
         this.log = log;
         CommandSubmitter submitter = new CommandSubmitter(fabric, clock);
-        this.voters = new VoterController(log);
-        this.featureLevel = new FeatureLevelController(submitter);
+        this.voters = new RaftVoterController(log);
+        this.featureLevel = new FeatureLevelUpgradeController(submitter);
         this.signingKeys = new SigningKeyController(submitter, clock);
         this.keyRotations = new NodeKeyRotationController(submitter, presence);
         this.failover = new RouteFailoverController(submitter, presence);
         this.expiry = new NodeExpiryController(submitter, presence);
     }
 
-    /** Returns whether a key rotation or a possible router or gateway failover requires prompt heartbeats. */
+    /**
+     * Returns whether nodes need to send heartbeats more often. True during a key rotation, and whenever the cluster
+     * has a subnet router or gateway that could fail over.
+     */
     public static boolean needsFastHeartbeats(FabricView view) {
         return view.nodes().stream()
                 .anyMatch(node -> node.rotation() != null

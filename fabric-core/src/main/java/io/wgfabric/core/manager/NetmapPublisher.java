@@ -15,12 +15,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs and caches netmaps, so that each change is signed once regardless of how many nodes request it. In a
- * hub-and-spoke topology, a change is signed once for the hubs and once per affected spoke. Thread-safe.
+ * Signs and caches netmaps. Each change is signed once, regardless of how many nodes request it. In a hub-and-spoke
+ * topology, a change is signed once for the hubs and once per affected spoke. Thread-safe.
  */
 public final class NetmapPublisher {
 
-    /** A signed netmap and the latest cluster state version at which it was confirmed to be current. */
+    /** A cached signed netmap. {@code checkedAt} is the last state version it was checked against. */
     private record CachedNetmap(PublishedNetmap published, StateVersion checkedAt) {}
 
     private final Supplier<NetmapSigner> signers;
@@ -33,31 +33,32 @@ public final class NetmapPublisher {
     }
 
     /**
-     * Returns the signed netmap that all nodes except spokes share, or empty before bootstrap. It reflects the given
-     * view or a later one. While the content is unchanged, the same instance is returned, with its earlier revision.
+     * Returns the signed netmap that all mesh nodes receive. Empty before bootstrap. Spokes get their own netmap
+     * instead. The result reflects the given view or a later one. While the content is unchanged, the same instance is
+     * returned, with its earlier revision.
      */
     public Optional<PublishedNetmap> at(FabricView view) {
         return at(view, StateVersion.NONE);
     }
 
     /**
-     * Returns the signed netmap that all nodes except spokes share, for a node that already has a version. The result
-     * is no older than that version, unless the view itself is older. Managers sample the state at different times, so
-     * another manager may have sent the node a change that was later reverted.
+     * Returns the signed netmap that all full-mesh nodes receive. Spokes get their own. The result is no older than
+     * {@code nodeVersion}, which the node already has, unless the view itself is older. Managers sample the state at
+     * different times, so another manager may have sent the node a change that was later reverted.
      */
     public Optional<PublishedNetmap> at(FabricView view, StateVersion nodeVersion) {
         return view.cluster().map(cluster -> shared.at(view, nodeVersion));
     }
 
     /**
-     * Returns the signed netmap for one node that already has the given version. The result is no older than that
-     * version, unless the view itself is older.
+     * Returns a node's signed netmap. The result is no older than {@code nodeVersion}, the version that the node
+     * already has, unless the view itself is older.
      */
     public Optional<PublishedNetmap> at(FabricView view, NodeId node, StateVersion nodeVersion) {
         return view.cluster().map(cluster -> cacheFor(view, node).at(view, nodeVersion));
     }
 
-    /** Returns a node's netmap as of the given version or later, so that concurrent joins can share one netmap. */
+    /** Returns a node's netmap at {@code minVersion} or later. Concurrent joins can thus share a cached netmap. */
     public Optional<PublishedNetmap> atLeast(StateVersion minVersion, FabricView view, NodeId node) {
         return view.cluster().map(cluster -> cacheFor(view, node).atLeast(minVersion, view, StateVersion.NONE));
     }
@@ -67,7 +68,7 @@ public final class NetmapPublisher {
         return view.cluster().map(cluster -> cacheFor(view, node).signed(view));
     }
 
-    /** Returns the full netmap shared by all non-spoke nodes as a compact JWS. */
+    /** Returns the full netmap as a compact JWS. All nodes except spokes receive this netmap. */
     public Optional<String> signed(FabricView view) {
         return view.cluster().map(cluster -> shared.signed(view));
     }
@@ -81,7 +82,7 @@ public final class NetmapPublisher {
                 id -> new NetmapCache(state -> Optional.of(spokeNetmaps(state).of(id))));
     }
 
-    /** Evicts the cached netmaps of nodes that are no longer spokes. */
+    /** Evicts unneeded per-node netmaps from the cache. Only the spokes of a hub-and-spoke network need one. */
     public void retain(FabricView view) {
         spokes.keySet().removeIf(node -> !HubAndSpokeNetmapFactory.isSpoke(view, node));
     }
@@ -95,7 +96,7 @@ public final class NetmapPublisher {
         return cached;
     }
 
-    /** Caches one signed netmap: either that of a single spoke or the one that all other nodes share. */
+    /** Caches one signed netmap. Each spoke has its own netmap, and all other nodes share one. */
     private final class NetmapCache {
         private final Function<FabricView, Optional<Netmap>> netmaps;
         private volatile @Nullable CachedNetmap latest;

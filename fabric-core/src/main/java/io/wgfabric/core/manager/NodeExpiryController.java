@@ -16,18 +16,21 @@ import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Removes offline ephemeral nodes and expired devices, and ends expired quarantines. */
+/**
+ * Enforces the time limits of nodes. Removes offline ephemeral nodes and expired agentless clients, and ends expired
+ * quarantines.
+ */
 final class NodeExpiryController {
     private final CommandSubmitter submitter;
     private final NodePresenceTracker presence;
 
-    /** When each ephemeral node was last seen in quarantine, during which its heartbeats are deliberately ignored. */
+    /** The last time that each ephemeral node was seen in quarantine. A quarantined node's heartbeats are ignored. */
     private final Map<NodeId, Instant> lastQuarantined = new HashMap<>();
 
-    /** In-flight commands that end quarantines or remove expired devices. */
+    /** The in-flight expiry commands, by node. Each ends a quarantine or removes an expired agentless client. */
     private final Map<NodeId, CompletionStage<?>> pending = new HashMap<>();
 
-    /** The start of this manager's current leadership, by the presence clock. */
+    /** When this manager became the Raft leader, according to {@link NodePresenceTracker#now}. */
     private @Nullable Instant leaderSince;
 
     NodeExpiryController(CommandSubmitter submitter, NodePresenceTracker presence) {

@@ -24,7 +24,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Starts the WireGuard key rotations that are due, and advances each one as the other nodes converge. */
+/**
+ * Coordinates the WireGuard key rotations of all nodes. It starts those that are due, and advances each one once the
+ * other nodes have applied its current phase.
+ */
 final class NodeKeyRotationController {
     private static final Logger LOGGER = System.getLogger(NodeKeyRotationController.class.getName());
 
@@ -33,10 +36,13 @@ final class NodeKeyRotationController {
     private final KeyRotationScheduler scheduler = new KeyRotationScheduler();
     private final Map<NodeId, PhaseProgress> phases = new HashMap<>();
 
-    /** Nodes that made a key rotation step time out. Rotations do not wait for them until they catch up. */
+    /** Nodes that did not apply a peer's key rotation in time. Rotations do not wait for them until they catch up. */
     private final Set<NodeId> stragglers = new HashSet<>();
 
-    /** When this leader first saw a key rotation phase, and since when all other nodes have applied it. */
+    /**
+     * The progress of one key rotation phase. Records when this leader first saw the phase and when all other nodes had
+     * applied it.
+     */
     private record PhaseProgress(
             KeyRotation rotation,
             Instant startedAt,
@@ -115,7 +121,10 @@ final class NodeKeyRotationController {
         }
     }
 
-    /** Stops waiting for late nodes. Otherwise, one node that never converges would abort every key rotation. */
+    /**
+     * Stops waiting for nodes that are slow to apply a key rotation step. Otherwise, one node that never converges
+     * would abort every key rotation.
+     */
     private boolean skipStragglers(Node rotating, List<NodeId> unconverged) {
         List<NodeId> late = unconverged.stream().filter(id -> !isSkipped(id)).toList();
         if (late.isEmpty() || late.contains(rotating.id())) {
@@ -127,7 +136,10 @@ final class NodeKeyRotationController {
         return stragglers.addAll(late);
     }
 
-    /** Returns the peers of a node that have not yet applied the current phase of its key rotation. */
+    /**
+     * Returns the nodes that have not yet applied the current key rotation phase. Only nodes that the rotation affects
+     * are included.
+     */
     private List<NodeId> unconverged(FabricView view, Node rotating, KeyRotation rotation) {
         // Compare epochs too: a node still on a previous epoch has converged on obsolete state.
         StateVersion target = new StateVersion(view.stateVersion().epoch(), rotation.since());
@@ -160,8 +172,9 @@ final class NodeKeyRotationController {
                 .submit(request, new AdvanceRotation(node.id(), rotation.phase(), abort))
                 .thenAccept(outcome -> {
                     if (outcome instanceof Outcome.Accepted && !unconverged.isEmpty()) {
-                        String message = "Key rotation of node {0} advanced past phase {1} without waiting"
-                                + " for nodes {2}, which have not applied that phase";
+                        String message =
+                                "Continuing the WireGuard key rotation of node {0} without waiting for nodes {2},"
+                                        + " which have not yet applied rotation phase {1}";
                         LOGGER.log(Level.INFO, message, node.id(), rotation.phase(), unconverged);
                     }
                 });

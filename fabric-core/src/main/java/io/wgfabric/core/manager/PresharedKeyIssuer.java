@@ -42,7 +42,7 @@ public final class PresharedKeyIssuer {
 
     /**
      * Enables or disables PSKs. Completes with the new PSK settings, or fails with
-     * {@link io.wgfabric.api.RejectedException}. A retry with the same request ID does not generate another secret.
+     * {@link io.wgfabric.api.CommandRejectedException}. A retry with the same request ID does not generate another secret.
      */
     public CompletionStage<PresharedKeyState> set(Actor actor, RequestId request, boolean enabled) {
         return fabric.submitOnce(actor, request, view -> command(view, enabled))
@@ -79,8 +79,8 @@ public final class PresharedKeyIssuer {
     }
 
     /**
-     * Returns the requested PSKs for a node's tunnels to active cluster members. Pairs whose peer or generation this
-     * manager does not know yet are omitted.
+     * Issues the pre-shared keys that a node requests for its tunnels. Only tunnels to active cluster members get a
+     * key. Pairs whose peer or generation this manager does not know yet are omitted.
      *
      * @throws CryptoException if this manager cannot currently unseal the cluster's secrets
      */

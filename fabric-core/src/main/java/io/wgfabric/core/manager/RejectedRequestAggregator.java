@@ -26,19 +26,25 @@ import java.util.function.LongSupplier;
  * {@value #MAX_AUDITED_PER_TOKEN} rejections of one token, further ones are only counted here.
  */
 public final class RejectedRequestAggregator {
-    /** The most client addresses whose rejected requests are counted separately. The others share a counter. */
+    /** The maximum number of client addresses with their own rejection counter. The others share a counter. */
     private static final int MAX_SOURCES = 64;
 
-    /** The maximum number of distinct rejection counters. Beyond it, a single overflow counter is used. */
+    /** The maximum number of counters of rejected requests. Further rejections share one overflow counter. */
     private static final int MAX_KEYS = 128;
 
     /** The maximum number of audit entries written in one burst. */
     private static final int BURST = 64;
 
-    /** Limits audit entries about rejected requests to 288 per day, of the 10,000 that are retained. */
+    /**
+     * The average interval between audit entries about rejected requests. This allows 288 per day; the audit log
+     * retains 10,000 entries.
+     */
     private static final long NANOS_PER_ENTRY = 300_000_000_000L;
 
-    /** How many rejected uses of one join token are audited individually; more than the expected parallel joins. */
+    /**
+     * The maximum number of individually audited join rejections per token. It exceeds the expected number of parallel
+     * joins.
+     */
     public static final int MAX_AUDITED_PER_TOKEN = 256;
 
     private record CounterKey(String subject, Reason reason, String source) {}
@@ -72,17 +78,17 @@ public final class RejectedRequestAggregator {
         increment(new CounterKey(subject, reason, ClientIpNormalizer.normalize(remoteAddress)), 1);
     }
 
-    /** Returns whether the next rejection of a correctly signed token still gets its own audit entry. */
+    /** Returns whether a rejected join should get its own audit entry. Each token has a limit on such entries. */
     public synchronized boolean shouldAudit(TokenId token) {
         return auditedByToken.getOrDefault(token, 0) < MAX_AUDITED_PER_TOKEN;
     }
 
-    /** Counts a rejected use of a join token that already has its own audit entry. */
+    /** Records that a rejected join was written to the audit log. Such entries are limited per join token. */
     public synchronized void recordAudited(TokenId token) {
         auditedByToken.merge(token, 1, Integer::sum);
     }
 
-    /** Returns the number of counters that have not been written yet. */
+    /** Returns how many counters of rejected requests are waiting to be written to the audit log. */
     public synchronized int pendingCount() {
         return counts.size();
     }
@@ -98,7 +104,7 @@ public final class RejectedRequestAggregator {
         counts.merge(effectiveKey, amount, (a, b) -> (int) Math.min(Integer.MAX_VALUE, (long) a + b));
     }
 
-    /** Writes as many rejection counters to the audit log as the rate limit allows. The others keep accumulating. */
+    /** Writes the counts of rejected requests to the audit log. Counters beyond the rate limit keep accumulating. */
     public void flush(Fabric fabric, String manager) {
         for (Map.Entry<CounterKey, Integer> entry : drain()) {
             CounterKey key = entry.getKey();

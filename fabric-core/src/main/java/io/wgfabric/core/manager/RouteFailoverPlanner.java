@@ -21,12 +21,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the active router for each subnet, the gateway for each device and the hubs that spokes use. The leader
- * decides for all nodes because WireGuard routes an address to only one peer. Subnets never fail back automatically,
- * since a move breaks the router's NAT connections. An instance evaluates a single view.
+ * Plans the failover of subnet routers, gateways and hubs. It selects each subnet's active router, each agentless
+ * client's gateway node, and the hubs that spokes use. The leader decides for all nodes because WireGuard routes an
+ * address to only one peer. Subnets never fail back automatically, since a move breaks the router's NAT connections. An
+ * instance evaluates a single view.
  */
 public final class RouteFailoverPlanner {
-    /** The heartbeat gap after which a router or gateway counts as failed. It allows for a manager failover. */
+    /**
+     * How long a subnet router or gateway may send no heartbeat before it counts as failed. It allows for a manager
+     * failover.
+     */
     static final Duration SILENT_AFTER = Duration.ofSeconds(6);
 
     /**
@@ -52,7 +56,10 @@ public final class RouteFailoverPlanner {
         this.presence = presence;
     }
 
-    /** Returns whether a node is a gateway or subnet router, and so may be asked to monitor devices or subnets. */
+    /**
+     * Returns whether a node may have to monitor routes for failover. That applies to gateways for agentless clients
+     * and to subnet routers.
+     */
     public static boolean mayNeedMonitoring(Node node) {
         return node.isGateway()
                 || !node.routing().offered().isEmpty()
@@ -60,8 +67,8 @@ public final class RouteFailoverPlanner {
     }
 
     /**
-     * Returns the subnets and devices that a node must monitor, or null if there are none. Devices are omitted without
-     * a Raft leader, because routes could not follow a reconnected device.
+     * Returns the failover targets that a node must monitor. These are subnets and devices (agentless clients). Null if
+     * there are none. Devices are omitted without a Raft leader, because routes could not follow a reconnected device.
      */
     public HeartbeatResponse.@Nullable MonitoringAssignment monitoringFor(Node node, boolean hasLeader) {
         List<Prefix> shared = node.routing().approved().stream()
@@ -74,7 +81,10 @@ public final class RouteFailoverPlanner {
                 shared, hasLeader && node.isGateway() ? devicesToReconnect(node) : List.of());
     }
 
-    /** Returns the devices whose gateway has failed. Only one gateway reconnects them, because two would compete. */
+    /**
+     * Returns the agentless WireGuard clients whose gateway has failed. Only one gateway reconnects them, because two
+     * would compete.
+     */
     private List<HeartbeatResponse.DeviceEndpoint> devicesToReconnect(Node gateway) {
         List<NodeId> live = liveGateways();
         if (live.indexOf(gateway.id()) != 0) {
@@ -136,7 +146,10 @@ public final class RouteFailoverPlanner {
         return commands;
     }
 
-    /** Returns whether a hub forwards traffic and has been online long enough for all live hubs to have reported. */
+    /**
+     * Returns whether a hub is healthy and has run long enough to take over from another hub.
+     * By then, every live hub has sent a heartbeat.
+     */
     private boolean isStableHub(Node hub) {
         return hub.isActive()
                 && hub.isHub()
@@ -163,8 +176,8 @@ public final class RouteFailoverPlanner {
     }
 
     /**
-     * Returns whether a router has sent heartbeats both recently and continuously. If routers fall silent or return
-     * together, the managers' connection failed, not the routers.
+     * Returns whether a subnet router has been sending heartbeats without interruption until now. If routers fall
+     * silent or return together, the managers' connection failed, not the routers.
      */
     private boolean isStable(Node router) {
         Duration recent = NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL.multipliedBy(2);

@@ -36,15 +36,15 @@ public final class SealingKeyRotation {
     }
 
     /**
-     * Replaces the key that encrypts the cluster's secrets, and completes with the state of the new key. If the
-     * rotation is rejected, the stage fails with {@link io.wgfabric.api.RejectedException} and nothing changes. A retry
-     * with the same request ID returns the original outcome.
+     * Replaces the key that encrypts the cluster's secrets. The stage completes with the state of the new key. If the
+     * rotation is rejected, the stage fails with {@link io.wgfabric.api.CommandRejectedException} and nothing changes.
+     * A retry with the same request ID returns the original outcome.
      */
     public CompletionStage<SealingKeyState> rotate(Actor actor, RequestId request) {
         return fabric.submitOnce(actor, request, this::command).thenApply(outcome -> resultOf(outcome.orThrow()));
     }
 
-    /** Returns the key version that a rotation created, with the managers' copies of the latest key. */
+    /** Returns the result of rotating the key that encrypts the cluster's secrets. */
     private SealingKeyState resultOf(Outcome.Accepted outcome) {
         for (Event event : outcome.events()) {
             if (event instanceof Event.SealingKeyRotated rotated) {
@@ -87,14 +87,16 @@ public final class SealingKeyRotation {
         }
     }
 
-    /** Returns the HPKE context string that binds an encrypted key to one cluster, key version and manager. */
+    /**
+     * Returns the HPKE context string for an encrypted key. It binds the key to one cluster, key version and manager.
+     */
     private static String purpose(ClusterId cluster, NodeId node, int generation) {
         return "sealing key of " + cluster + ", generation " + generation + ", for " + node;
     }
 
     /**
-     * Decrypts a manager's copy of the key that encrypts the cluster's secrets, or returns null if it has none. The
-     * caller must wipe it.
+     * Decrypts the key that protects the cluster's secrets. Returns null if this manager has no copy of that key. The
+     * caller must wipe the result.
      *
      * @throws CryptoException if it was wrapped for a different manager key
      */

@@ -14,15 +14,18 @@ import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Completes the signing key rotations that an admin has started, one command at a time. */
+/**
+ * Drives signing key rotations to completion. An admin starts a rotation; this class then submits one command at a
+ * time.
+ */
 final class SigningKeyController {
     /** How long a new signing key is published before it becomes active. Connected managers learn of it much sooner. */
     static final Duration KEY_ACTIVATION_DELAY = Duration.ofSeconds(5);
 
-    /** How long netmaps signed with the previous key remain trusted, for the sake of lagging managers. */
+    /** How long the previous netmap signing key stays trusted after a rotation. Lagging managers may still use it. */
     static final Duration NETMAP_KEY_OVERLAP = Duration.ofMinutes(1);
 
-    /** How long the previous CA remains trusted: as long as an offline node could still renew a certificate from it. */
+    /** How long the previous CA stays trusted after a rotation. This lets offline nodes still renew certificates. */
     static final Duration CA_OVERLAP =
             CertificateAuthority.NODE_CERT_LIFETIME.plus(CertificateRenewalPolicy.GRACE_PERIOD);
 
@@ -56,7 +59,7 @@ final class SigningKeyController {
         }
     }
 
-    /** Returns whether the previous signing key can be retired because nothing that is still valid depends on it. */
+    /** Returns whether the previous signing key can be retired. Nothing that is still valid may depend on that key. */
     private boolean canRetire(FabricView view, SigningKeyType key, SigningKeyGenerations keys) {
         return switch (key) {
             case CONFIG -> hasOverlapElapsed(keys, NETMAP_KEY_OVERLAP);
@@ -69,7 +72,7 @@ final class SigningKeyController {
         return !clock.instant().isBefore(keys.since().plus(overlap));
     }
 
-    /** Returns whether all join tokens created until the given time, which rely on the old keys, are unusable. */
+    /** Returns whether every join token created up to the given time is expired, revoked or used up. */
     private boolean hasNoUsableToken(FabricView view, Instant createdUntil) {
         Instant now = clock.instant();
         return view.tokens().stream()

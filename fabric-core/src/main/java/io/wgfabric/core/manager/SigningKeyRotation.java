@@ -1,10 +1,10 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Command.RetireSigningKey;
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
@@ -30,9 +30,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Starts rotations of the cluster's signing keys, and retires old keys early on request. The leader controller performs
- * the steps in between. Nodes need no notice of a new netmap signing key, because a trusted CA certifies it. A new CA
- * is announced in the netmap. Thread-safe.
+ * Handles requests to rotate the cluster's signing keys. It starts rotations and can retire old keys early. The leader
+ * controller performs the steps in between. Nodes need no notice of a new netmap signing key, because a trusted CA
+ * certifies it. A new CA is announced in the netmap. Thread-safe.
  */
 public final class SigningKeyRotation {
     private final ReplicatedFabric fabric;
@@ -53,7 +53,7 @@ public final class SigningKeyRotation {
 
     /**
      * Starts rotating a signing key. Completes with the new key generations, or fails with
-     * {@link io.wgfabric.api.RejectedException}. A retry with the same request ID does not generate another key.
+     * {@link io.wgfabric.api.CommandRejectedException}. A retry with the same request ID does not generate another key.
      */
     public CompletionStage<SigningKeyGenerations> rotate(Actor actor, RequestId request, SigningKeyType key) {
         return fabric.submitOnce(actor, request, view -> rotateCommand(view, key))
@@ -92,7 +92,10 @@ public final class SigningKeyRotation {
         }
     }
 
-    /** Creates a CA rotation: the current CA cross-certifies the new CA, which certifies the netmap signing key. */
+    /**
+     * Builds the command that rotates the CA. The current CA cross-certifies the new one, which certifies the netmap
+     * signing key.
+     */
     private RotateSigningKey rotateCaCommand(
             FabricView view, int generation, int sealingGeneration, Bytes sealed, KeyPair keyPair) {
         Instant now = clock.instant();
@@ -112,12 +115,12 @@ public final class SigningKeyRotation {
                 signerGeneration);
     }
 
-    /** Returns the active CA, or rejects the request if this manager still has the key of the previous CA. */
+    /** Returns the active CA. Throws if this manager cannot decrypt the CA's private key yet. */
     private CertificateAuthority activeCa(FabricView view) {
         CertificateAuthority ca = keyring.ca();
         Bytes activeCertificate = Netmap.caCertificates(view).get(0).certificate();
         if (!Certificates.encode(ca.certificate()).equals(activeCertificate)) {
-            throw new RejectedException(new Rejection(
+            throw new CommandRejectedException(new Rejection(
                     Reason.SEALING_OUTDATED, "this manager cannot decrypt the latest CA key yet; retry the request"));
         }
         return ca;

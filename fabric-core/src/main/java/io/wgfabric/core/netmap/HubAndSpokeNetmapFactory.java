@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds per-spoke netmaps for one state of a hub-and-spoke cluster. A spoke's netmap lists only the hubs, managers,
+ * Builds the netmaps for the spoke nodes of a hub-and-spoke cluster. A spoke's netmap lists only the hubs, managers,
  * devices and the spoke itself, so changes to other spokes do not affect it and building it does not scan them. In a
  * full mesh, all nodes share one netmap. Immutable.
  */
@@ -30,10 +30,10 @@ public final class HubAndSpokeNetmapFactory {
 
     private final Netmap header;
 
-    /** The members in every spoke's netmap, sorted by ID. */
+    /** The nodes that appear in every netmap of a hub-and-spoke network. Sorted by ID. */
     private final List<Member> visibleMembers = new ArrayList<>();
 
-    /** The spokes' subnet routes, without default routes: using an exit node requires a direct tunnel. */
+    /** The subnet routes of all spoke nodes. Default routes are omitted, because an exit node needs a direct tunnel. */
     private final List<Prefix> routes;
 
     private final Set<String> policyTags;
@@ -64,12 +64,12 @@ public final class HubAndSpokeNetmapFactory {
         routes = List.copyOf(spokeRoutes);
     }
 
-    /** Creates a factory for the state of a bootstrapped cluster. */
+    /** Creates a netmap factory from the cluster state. The cluster must have been bootstrapped. */
     public static HubAndSpokeNetmapFactory of(FabricView view) {
         return new HubAndSpokeNetmapFactory(view.cluster().orElseThrow(), view);
     }
 
-    /** Returns whether a node has tunnels only to hubs (is a spoke), and therefore gets its own netmap. */
+    /** Returns whether a node is a spoke in a hub-and-spoke network. Each spoke gets its own netmap. */
     public static boolean isSpoke(FabricView view, NodeId node) {
         return isHubAndSpoke(view)
                 && view.node(node)
@@ -77,7 +77,7 @@ public final class HubAndSpokeNetmapFactory {
                         .isPresent();
     }
 
-    /** Returns whether a change to one node affects another node's netmap. */
+    /** Returns whether a change to node {@code changed} affects the netmap of node {@code other}. */
     public static boolean affects(FabricView view, Node changed, Node other) {
         return changed.id().equals(other.id())
                 || !isHubAndSpoke(view)
@@ -92,7 +92,10 @@ public final class HubAndSpokeNetmapFactory {
                 .isPresent();
     }
 
-    /** Returns whether spokes see a node. They see devices in order to know which gateway their packets come from. */
+    /**
+     * Returns whether a node appears in the netmaps of spoke nodes. Devices appear so that spokes know which gateway a
+     * device's packets come from.
+     */
     private static boolean isVisibleToSpokes(Node node) {
         return node.isHub() || node.isManager() || node.isDevice();
     }
@@ -101,7 +104,7 @@ public final class HubAndSpokeNetmapFactory {
         return header.stateVersion();
     }
 
-    /** Returns a node's netmap: its own if it has tunnels only to hubs, otherwise the one that all nodes share. */
+    /** Returns the netmap for the given node. Each spoke gets its own; all other nodes get the same one. */
     public Netmap of(NodeId node) {
         if (!isSpoke(view, node)) {
             return Netmap.of(view).orElseThrow();

@@ -17,7 +17,7 @@ import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
@@ -46,7 +46,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network configuration that managers send to agents, listing all active nodes including the receiver. In a full
+ * The network configuration that managers send to agents. It lists the active nodes, including the receiver. In a full
  * mesh all nodes share one netmap, so it is encoded and signed once and each node derives its own part. In a
  * hub-and-spoke topology each spoke gets its own ({@link HubAndSpokeNetmapFactory}), which omits the other spokes.
  *
@@ -77,7 +77,7 @@ public record Netmap(
         @Nullable List<AccessRule> rules,
         @Nullable DnsSettings dns,
         @Nullable GatewaySettings gateways) {
-    /** The default MTU, as in wg-quick: a 1,500-byte Ethernet payload minus the IPv6 and WireGuard overhead. */
+    /** The default MTU, as in wg-quick. It is Ethernet's 1,500 bytes minus the IPv6 and WireGuard overhead. */
     public static final int DEFAULT_MTU = 1420;
 
     public Netmap {
@@ -116,13 +116,13 @@ public record Netmap(
                 null);
     }
 
-    /** Creates a full-mesh netmap with default settings, which still trusts the cluster's first signing key. */
+    /** Creates a full-mesh netmap with default settings. It assumes that the signing key was never rotated. */
     public Netmap(ClusterId cluster, long epoch, Revision revision, int mtu, List<Prefix> pools, List<Member> members) {
         this(cluster, epoch, revision, mtu, pools, members, null, null, null, null);
     }
 
     /**
-     * The part of a netmap that is specific to one spoke, a node that has tunnels only to hubs.
+     * The netmap settings for one spoke in a hub-and-spoke network.
      *
      * @param receiver the only node that may use the netmap
      * @param routes the subnet routes of nodes that the netmap omits
@@ -141,7 +141,7 @@ public record Netmap(
         }
     }
 
-    /** Returns the inbound packet filter rules of a member, or an empty optional if all traffic is allowed. */
+    /** Returns a node's inbound packet filter rules. An empty optional means that all traffic is allowed. */
     public Optional<List<FilterRule>> filterRulesFor(Member self) {
         if (spoke != null) {
             return Optional.ofNullable(spoke.filter());
@@ -163,21 +163,21 @@ public record Netmap(
         return Optional.of(filter);
     }
 
-    /** Returns the members that run an agent, and therefore have tunnels to each other. */
+    /** Returns the members that run an agent. These members have tunnels to each other. */
     public List<Member> agents() {
         return gateways == null
                 ? members
                 : members.stream().filter(member -> !member.isDevice()).toList();
     }
 
-    /** Returns the devices: WireGuard clients without an agent, which are reached through gateways. */
+    /** Returns the WireGuard clients that run no agent (devices). They are reached through gateway nodes. */
     public List<Member> devices() {
         return gateways == null
                 ? List.of()
                 : members.stream().filter(Member::isDevice).toList();
     }
 
-    /** Returns whether the access policy allows one member to connect to any port of another. */
+    /** Returns whether the access policy lets {@code from} reach at least one port of {@code to}. */
     public boolean allowsAnyPort(Member from, Member to) {
         TrafficEndpoint source = from.flowEndpoint();
         TrafficEndpoint target = to.flowEndpoint();
@@ -197,7 +197,7 @@ public record Netmap(
         return members.stream().anyMatch(member -> member.rotation() != null);
     }
 
-    /** Returns the oldest trusted version (generation) of the netmap signing key. */
+    /** Returns the version number of the oldest trusted netmap signing key. */
     public int minSignerGeneration() {
         return oldestSigner == null ? 1 : oldestSigner;
     }
@@ -217,7 +217,7 @@ public record Netmap(
             NodeName name,
             Role role,
             List<Address> addresses,
-            NodeKeys keys,
+            NodePublicKeys keys,
             NodeEndpoints endpoints,
             Instant joined,
             @Nullable String api,
@@ -242,7 +242,7 @@ public record Netmap(
                 NodeName name,
                 Role role,
                 List<Address> addresses,
-                NodeKeys keys,
+                NodePublicKeys keys,
                 NodeEndpoints endpoints,
                 Instant joined,
                 @Nullable String api,
@@ -257,7 +257,7 @@ public record Netmap(
                 NodeName name,
                 Role role,
                 List<Address> addresses,
-                NodeKeys keys,
+                NodePublicKeys keys,
                 NodeEndpoints endpoints,
                 Instant joined,
                 @Nullable String api,
@@ -293,14 +293,18 @@ public record Netmap(
         }
 
         /**
-         * Returns whether this member is an ordinary peer: not a manager, hub or router, and not rotating keys. Other
-         * nodes need only a WireGuard peer entry for it: no routes, rules, spare interface or changes to other peers.
+         * Returns whether this member is an ordinary peer. Managers, hubs, routers and nodes that are rotating keys are
+         * not. Other nodes need only a WireGuard peer entry for an ordinary peer: no routes, rules, spare interface or
+         * changes to other peers.
          */
         public boolean isPlainPeer() {
             return role == Role.PEER && !isHub() && routes == null && rotation == null;
         }
 
-        /** Returns whether devices connect through this member. Mirrors {@link Node#isGateway()}. */
+        /**
+         * Returns whether agentless WireGuard clients (devices) connect through this member. Mirrors {@link
+         * Node#isGateway()}.
+         */
         public boolean isGateway() {
             return id.equals(gateway) && isHub();
         }
@@ -324,18 +328,24 @@ public record Netmap(
             return !endpoints.addresses().isEmpty() && (hub == null ? role == Role.MGMT : hub);
         }
 
-        /** Returns whether tunnels to this member should use the spare WireGuard interface during key rotation. */
+        /**
+         * Returns whether this member is reached through the secondary WireGuard interface. That (spare) interface
+         * carries traffic during a key rotation.
+         */
         public boolean isOnSpare() {
             return rotation != null && rotation.isOnSpare();
         }
 
-        /** Returns whether this member's key rotation requires its peers to configure a spare WireGuard interface. */
+        /**
+         * Returns whether this member's key rotation currently uses a second WireGuard interface. Its peers then need
+         * their own second (spare) interface.
+         */
         public boolean usesSpare() {
             return rotation != null && rotation.usesSpare();
         }
     }
 
-    /** Builds the netmap that all nodes except spokes share, or returns empty before bootstrap. */
+    /** Builds the netmap that all mesh nodes receive. Empty before bootstrap. Spokes get their own netmap. */
     public static Optional<Netmap> of(FabricView view) {
         return view.cluster().map(cluster -> {
             Set<String> policyTags = policyTags(cluster);
@@ -402,12 +412,15 @@ public record Netmap(
         return new StateVersion(epoch, revision);
     }
 
-    /** Returns this netmap without its members and revision, the part that rarely changes. */
+    /** Returns a copy of this netmap without the members and revision. What remains rarely changes. */
     public Netmap header() {
         return with(Revision.ZERO, List.of());
     }
 
-    /** Returns only the fields that a delta must not change: the cluster, the receiver and the trusted keys. */
+    /**
+     * Returns a copy with only the security-critical fields. These are the cluster, recipient and trusted keys, which a
+     * delta must not change.
+     */
     Netmap trustFields() {
         SpokeConfig receiverOnly = spoke == null ? null : new SpokeConfig(spoke.receiver(), List.of());
         return new Netmap(
@@ -435,12 +448,12 @@ public record Netmap(
                 gateways);
     }
 
-    /** Returns whether a node may use this netmap, which is not the case if it was built for another node. */
+    /** Returns whether a node may use this netmap. False if it was built for another node. */
     public boolean isFor(NodeId node) {
         return spoke == null || spoke.receiver().equals(node);
     }
 
-    /** Returns the subnets that are reached through a hub because their routers are not in this netmap. */
+    /** Returns the subnets that this node reaches through a hub. This node has no tunnel to their routers. */
     public List<Prefix> routesViaHubs() {
         return spoke == null ? List.of() : spoke.routes();
     }
@@ -463,7 +476,7 @@ public record Netmap(
         return members.stream().map(Member::api).filter(Objects::nonNull).toList();
     }
 
-    /** Returns each manager's REST API {@code HOST:PORT} on the overlay network, where it may not be listening. */
+    /** Returns each manager's overlay address and API port as {@code HOST:PORT}. It may not listen there. */
     public List<String> managerOverlayApis() {
         return members.stream()
                 .filter(member -> member.api() != null && !member.addresses().isEmpty())

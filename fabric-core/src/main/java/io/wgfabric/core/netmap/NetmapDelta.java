@@ -90,7 +90,10 @@ public record NetmapDelta(
                 removed);
     }
 
-    /** Adds the members with IDs below {@code id} to {@code removed}, and returns the index after them. */
+    /**
+     * Records the members with an ID below {@code id} as removed. Scans from {@code start} and returns the index of the
+     * first other member.
+     */
     private static int skipRemoved(List<Member> members, int start, NodeId id, List<NodeId> removed) {
         int index = start;
         while (index < members.size() && members.get(index).id().compareTo(id) < 0) {

@@ -1,6 +1,9 @@
 package io.wgfabric.core.netmap;
 
-/** Thrown when a delta does not apply to a node's netmap. That netmap remains valid, but a full one is needed. */
+/**
+ * Thrown when an incremental update does not fit a node's current netmap. That netmap remains valid, but a full one is
+ * needed.
+ */
 public final class NetmapGapException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -2,7 +2,7 @@ package io.wgfabric.core.netmap;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.SignatureProviders;
+import io.wgfabric.core.crypto.SignatureProviderSelector;
 import io.wgfabric.core.crypto.TrustBundle;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -27,7 +27,7 @@ public final class NetmapSigner {
 
     private final PrivateKey key;
 
-    /** The encoded JWS header, cached because its certificates make it longer than a spoke's netmap. */
+    /** The encoded JWS header. It is cached because its certificates can make it larger than the payload. */
     private final String header;
 
     private final String id;
@@ -65,7 +65,7 @@ public final class NetmapSigner {
         byte[] payload = Json.mapper().writeValueAsString(netmap).getBytes(StandardCharsets.UTF_8);
         String input = header + "." + BASE64.encodeToString(payload);
         try {
-            Signature signature = SignatureProviders.ed25519(input.length());
+            Signature signature = SignatureProviderSelector.ed25519(input.length());
             signature.initSign(key);
             signature.update(input.getBytes(StandardCharsets.US_ASCII));
             return input + "." + BASE64.encodeToString(signature.sign());

@@ -5,7 +5,7 @@ import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.SignatureProviders;
+import io.wgfabric.core.crypto.SignatureProviderSelector;
 import io.wgfabric.core.crypto.TrustBundle;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
@@ -22,7 +22,10 @@ import org.jose4j.lang.InvalidAlgorithmException;
 import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 
-/** Verifies that a netmap or delta was signed for this cluster by a key that a trusted CA certified. Thread-safe. */
+/**
+ * Verifies the signatures of netmaps and netmap deltas. Each must be signed for this cluster by a key that a trusted CA
+ * certified. Thread-safe.
+ */
 public final class NetmapVerifier {
     /** The maximum length of a signed netmap, in characters. */
     public static final int MAX_LENGTH = 64 << 20;
@@ -31,12 +34,15 @@ public final class NetmapVerifier {
     private final Supplier<TrustBundle> trustBundle;
     private final InstantSource clock;
 
-    /** A certificate chain verified against a trust bundle, cached because one signer signs many deltas. */
+    /**
+     * A cached result of certificate chain verification. It holds the chain and the trusted CAs, for reuse with the
+     * next netmap delta.
+     */
     private record VerifiedChain(List<X509Certificate> chain, TrustBundle bundle) {}
 
     private volatile @Nullable VerifiedChain lastVerifiedChain;
 
-    /** Creates a verifier for one cluster that looks up the trusted CAs again for each netmap. */
+    /** Creates a verifier for one cluster's netmaps. It looks up the trusted CAs again for each netmap. */
     public NetmapVerifier(ClusterId cluster, Supplier<TrustBundle> trustBundle, InstantSource clock) {
         this.cluster = cluster;
         this.trustBundle = trustBundle;
@@ -59,17 +65,22 @@ public final class NetmapVerifier {
                 verified = applyDelta(verified, delta, minSignerGeneration);
             }
         } catch (NetmapGapException e) {
-            throw new CryptoException("netmap deltas do not apply to their base netmap", e);
+            throw new CryptoException(
+                    "netmap is invalid: its incremental updates do not apply to their base version", e);
         }
         return verified;
     }
 
-    /** A stored netmap with its valid deltas applied, their number, and why the next delta is invalid, if any. */
+    /**
+     * The result of loading a stored netmap. It has the netmap, the number of deltas applied, and the error of the
+     * first invalid delta, if any.
+     */
     public record RestoreResult(
             VerifiedNetmap verified, int deltas, @Nullable String error) {}
 
     /**
-     * Restores a stored netmap up to its first invalid delta. Throws {@link CryptoException} if the base is invalid.
+     * Restores a stored netmap. Verifies it, then applies its deltas up to the first invalid one. Throws {@link
+     * CryptoException} if the full netmap is invalid.
      */
     public RestoreResult restore(SignedNetmap stored) {
         VerifiedNetmap verified = verifyFull(stored.base(), 1);
@@ -104,15 +115,14 @@ public final class NetmapVerifier {
             signer.checkValidity(Date.from(clock.instant()));
             requireNotRetired(base.generation(), minSignerGeneration);
             if (!signed.isSignedBy(signer.getPublicKey(), base.header())) {
-                throw new CryptoException(
-                        "netmap delta was altered or forged, or has a different signer: signature does not match "
-                                + base.signer());
+                throw new CryptoException("netmap delta was altered, forged or signed with another key:"
+                        + " its signature does not match the expected signer " + base.signer());
             }
             return applyVerified(base, JsonRecordCodec.read(signed.payload(), NetmapDelta.class));
         } catch (CryptoException | NetmapGapException e) {
             throw e;
         } catch (GeneralSecurityException | RuntimeException e) {
-            throw new CryptoException("cannot verify the netmap delta", e);
+            throw new CryptoException("cannot verify the incremental netmap update", e);
         }
     }
 
@@ -122,29 +132,30 @@ public final class NetmapVerifier {
             throw new CryptoException("netmap delta is for a different cluster: " + delta.cluster());
         }
         if (!current.stateVersion().isBefore(delta.stateVersion())) {
-            throw new CryptoException("netmap delta to " + delta.stateVersion() + " is not newer than "
-                    + current.stateVersion() + ": it was delayed or replayed");
+            throw new CryptoException("received a delayed or replayed netmap delta: " + delta.stateVersion()
+                    + " is not newer than " + current.stateVersion() + ", which this node already has");
         }
         Netmap header = delta.header();
         if (header != null && !header.trustFields().equals(current.trustFields())) {
-            throw new CryptoException("netmap delta changes the trust settings, which requires a full netmap");
+            throw new CryptoException("netmap delta changes the trust settings (such as the "
+                    + "trusted CAs); only a full netmap may do that");
         }
         if (delta.epoch() != current.epoch() || current.revision().isBefore(delta.previous())) {
-            throw new NetmapGapException("netmap delta goes from revision " + delta.previous() + " to "
-                    + delta.stateVersion() + ", but this node has " + current.stateVersion());
+            throw new NetmapGapException("cannot apply a netmap delta to this node's version " + current.stateVersion()
+                    + ": the delta updates revision " + delta.previous() + " to version " + delta.stateVersion());
         }
         NetmapWithDigest next = base.digested().apply(delta);
         if (!next.digest().equals(delta.digest())) {
-            throw new NetmapGapException("netmap delta to " + delta.stateVersion()
-                    + " does not apply to this node's netmap at " + current.stateVersion() + ": digest mismatch");
+            throw new NetmapGapException("cannot update this node's netmap from " + current.stateVersion() + " to "
+                    + delta.stateVersion() + ": digest mismatch after applying the delta");
         }
         return base.with(next);
     }
 
     private static void requireNotRetired(int generation, int minSignerGeneration) {
         if (generation < minSignerGeneration) {
-            throw new CryptoException("netmap is signed with retired key generation " + generation
-                    + "; the oldest trusted generation is " + minSignerGeneration);
+            throw new CryptoException("netmap is signed with a retired key (version " + generation
+                    + "); the oldest trusted signing key is version " + minSignerGeneration);
         }
     }
 
@@ -154,7 +165,7 @@ public final class NetmapVerifier {
         }
         try {
             JsonWebSignature jws = new EdDsaJws();
-            jws.setProviderContext(SignatureProviders.joseContext(compact.length()));
+            jws.setProviderContext(SignatureProviderSelector.joseContext(compact.length()));
             jws.setCompactSerialization(compact);
             if (!NetmapSigner.TYPE.equals(jws.getHeader("typ"))) {
                 throw new CryptoException("JWS is not a netmap: wrong 'typ' header");
@@ -179,8 +190,8 @@ public final class NetmapVerifier {
                         "netmap is invalid: it is signed with a key that the netmap itself declares retired");
             }
             if (!chainsTo(chain, trustBundleAfter(netmap, trusted))) {
-                throw new CryptoException("netmap is invalid: its signing certificate was issued by a"
-                        + " CA that the netmap itself removes from the trusted CAs");
+                throw new CryptoException(
+                        "netmap is invalid: its signer's CA would no longer be trusted once the netmap is applied");
             }
             return new VerifiedNetmap(NetmapWithDigest.of(netmap), chain, generation);
         } catch (CryptoException e) {

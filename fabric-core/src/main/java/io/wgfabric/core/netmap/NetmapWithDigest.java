@@ -13,12 +13,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A netmap with a digest of its content, excluding the revision. The digest is the SHA-256 of the header hash followed
- * by the member hashes. Member hashes are cached, so that an update rehashes only the changed members. Immutable.
+ * A netmap with a digest of its content. The digest excludes the revision. It is the SHA-256 of the header hash
+ * followed by the member hashes. Member hashes are cached, so that an update rehashes only the changed members.
+ * Immutable.
  */
 public final class NetmapWithDigest {
     private final Netmap netmap;
-    /** The hash of each member, in member order. */
+    /** The hash of each node in the netmap, in the netmap's order. */
     private final List<byte[]> hashes;
 
     private final Bytes digest;
@@ -45,7 +46,7 @@ public final class NetmapWithDigest {
         return digest;
     }
 
-    /** Digests a newer netmap, reusing the hashes of unchanged members. */
+    /** Computes the digest of a newer netmap. The hashes of unchanged node entries are reused. */
     public NetmapWithDigest next(Netmap newer) {
         List<byte[]> nextHashes = new ArrayList<>(newer.members().size());
         int index = 0;

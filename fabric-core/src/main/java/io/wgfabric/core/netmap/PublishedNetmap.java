@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class PublishedNetmap {
 
     /**
-     * A signed delta, ready to send.
+     * A signed incremental netmap update, serialized for sending.
      *
      * @param digest the digest of the resulting netmap
      * @param text the {@link SignedNetmapDelta#line}
@@ -40,7 +40,7 @@ public final class PublishedNetmap {
     private final NetmapSigner signer;
     private final String base;
     private final Revision baseRevision;
-    /** The retained deltas, in order and without gaps. */
+    /** The recent incremental netmap updates, in order and without gaps. */
     private final List<PublishedDelta> deltas;
 
     private PublishedNetmap(
@@ -56,7 +56,7 @@ public final class PublishedNetmap {
         this.deltas = deltas;
     }
 
-    /** Signs a full netmap, on which later deltas build. */
+    /** Signs a full netmap. Later incremental updates (deltas) build on it. */
     public static PublishedNetmap of(Netmap netmap, NetmapSigner signer) {
         return rebase(NetmapWithDigest.of(netmap), signer, List.of());
     }
@@ -77,7 +77,10 @@ public final class PublishedNetmap {
         return List.copyOf(deltas.subList(from, deltas.size()));
     }
 
-    /** Publishes a newer netmap as a delta, or in full if the signer or the trust settings have changed. */
+    /**
+     * Publishes a newer netmap as a delta. Publishes it in full instead if the signer or the trust settings have
+     * changed.
+     */
     public PublishedNetmap next(Netmap netmap, NetmapSigner currentSigner) {
         if (currentSigner != signer || !netmap.trustFields().equals(netmap().trustFields())) {
             return of(netmap, currentSigner);
@@ -95,7 +98,7 @@ public final class PublishedNetmap {
                 : new PublishedNetmap(next, signer, base, baseRevision, newestWithin(appended, base.length()));
     }
 
-    /** Returns a copy in which the latest netmap is the signed full netmap that later deltas build on. */
+    /** Returns a copy in which the latest netmap is signed as a whole. Future deltas build on that netmap. */
     public PublishedNetmap rebase() {
         return baseRevision.equals(netmap().revision()) ? this : rebase(latest, signer, deltas);
     }
@@ -116,21 +119,21 @@ public final class PublishedNetmap {
         return signer;
     }
 
-    /** Returns the signed full netmap and its subsequent deltas, as sent to a node that has no netmap. */
+    /** Returns the signed full netmap with all later deltas. A node that has no netmap receives this. */
     public SignedNetmap signed() {
         Stream<PublishedDelta> sinceBase = deltas.stream().filter(delta -> baseRevision.isBefore(delta.revision()));
         return new SignedNetmap(base, sinceBase.map(PublishedDelta::text).toList());
     }
 
-    /** Returns the next delta for a node with the given netmap version, or null if it is current or too old. */
+    /** Returns the next netmap delta that a node needs. Null if the node's version is current or too old. */
     public @Nullable PublishedDelta nextDelta(StateVersion nodeVersion) {
         List<PublishedDelta> missed = deltasSince(nodeVersion);
         return missed.isEmpty() ? null : missed.get(0);
     }
 
     /**
-     * Returns the deltas from the given netmap version to the latest, or none if it is current or too old. Unless there
-     * is only one, they are together no larger than the full netmap.
+     * Returns the deltas that update a node's netmap to the latest version. The list is empty if the node's version is
+     * current or too old. Unless there is only one delta, they are together no larger than the full netmap.
      */
     public List<PublishedDelta> deltasSince(StateVersion nodeVersion) {
         if (nodeVersion.epoch() != netmap().epoch()) {

@@ -7,7 +7,8 @@ import java.util.List;
 import tools.jackson.core.JacksonException;
 
 /**
- * A netmap as sent and stored: a signed full netmap and subsequent deltas, all from one signer.
+ * A signed netmap in its wire and storage format. It consists of a full netmap and subsequent deltas, all from one
+ * signer.
  *
  * @param base the compact JWS, including the signer's certificate
  * @param deltas each delta's {@link SignedNetmapDelta#line}, in order
@@ -21,7 +22,10 @@ public record SignedNetmap(String base, List<String> deltas) {
         return new SignedNetmap(base, List.of());
     }
 
-    /** Returns the latest version that the unverified deltas claim, or {@link StateVersion#NONE}. */
+    /**
+     * Returns the newest netmap version in the deltas. Does not check signatures. Returns {@link StateVersion#NONE} if
+     * there is no version.
+     */
     public StateVersion unverifiedVersion() {
         StateVersion latest = StateVersion.NONE;
         for (String line : deltas) {

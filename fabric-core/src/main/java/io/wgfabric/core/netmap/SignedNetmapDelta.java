@@ -1,7 +1,7 @@
 package io.wgfabric.core.netmap;
 
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.SignatureProviders;
+import io.wgfabric.core.crypto.SignatureProviderSelector;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -52,7 +52,7 @@ public record SignedNetmapDelta(String signature, String payload) {
                 line.substring(PAYLOAD_OFFSET, line.length() - SUFFIX.length()));
     }
 
-    /** Returns the serialized line, without a trailing newline. */
+    /** Returns this signed delta as one line of text. It has no trailing newline. */
     public String line() {
         return PREFIX + signature + SEPARATOR + payload + SUFFIX;
     }
@@ -66,7 +66,7 @@ public record SignedNetmapDelta(String signature, String payload) {
         }
     }
 
-    /** Returns the encoded protected header for a signer's deltas. */
+    /** Returns the Base64url JWS header for netmap deltas, given the signing certificate's thumbprint. */
     static String header(String thumbprint) {
         String header =
                 "{\"alg\":\"EdDSA\",\"b64\":false,\"crit\":[\"b64\"],\"typ\":\"wgfabric-delta+jws\",\"x5t#S256\":\""
@@ -77,26 +77,26 @@ public record SignedNetmapDelta(String signature, String payload) {
     static SignedNetmapDelta sign(String payload, String header, PrivateKey key) {
         try {
             byte[] input = signingInput(header, payload);
-            Signature signature = SignatureProviders.ed25519(input.length);
+            Signature signature = SignatureProviderSelector.ed25519(input.length);
             signature.initSign(key);
             signature.update(input);
             return new SignedNetmapDelta(ENCODER.encodeToString(signature.sign()), payload);
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("cannot sign the netmap delta", e);
+            throw new CryptoException("cannot sign the incremental netmap update", e);
         }
     }
 
     boolean isSignedBy(PublicKey key, String header) {
         try {
             byte[] input = signingInput(header, payload);
-            Signature verification = SignatureProviders.ed25519(input.length);
+            Signature verification = SignatureProviderSelector.ed25519(input.length);
             verification.initVerify(key);
             verification.update(input);
             return verification.verify(Base64.getUrlDecoder().decode(signature));
         } catch (SignatureException | IllegalArgumentException e) {
             return false;
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("cannot verify the netmap delta", e);
+            throw new CryptoException("cannot verify the signature of the incremental netmap update", e);
         }
     }
 

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * Computes the cluster time: the latest time that the clocks of a majority of voters have reached. A fast clock cannot
- * advance it while a majority is correct. Of two clocks the earlier one wins, because stalled time can be fixed but
- * expiry cannot be undone.
+ * A cluster-wide clock derived from the managers' clocks. Its time is the latest that a majority of voters have
+ * reached. A fast clock cannot advance it while a majority is correct. Of two clocks the earlier one wins, because
+ * stalled time can be fixed but expiry cannot be undone.
  *
  * <p>Each manager broadcasts its wall-clock time once per second and extrapolates the others' times with a monotonic
  * clock. Thread-safe.
@@ -34,10 +34,16 @@ public final class ClusterClock implements InstantSource {
     /** The maximum tolerated clock skew between managers. Message delay cannot explain a larger difference. */
     public static final Duration MAX_SKEW = Duration.ofSeconds(5);
 
-    /** The largest backward step in another manager's reported time that is attributed to message delay. */
+    /**
+     * The longest expected delay of a time report from another manager. If the reported time falls behind by at most
+     * this much, the report is treated as delayed.
+     */
     private static final Duration MAX_MESSAGE_DELAY = Duration.ofSeconds(1);
 
-    /** Consecutive readings of clock skew before a warning is logged; a suspended process briefly sees old times. */
+    /**
+     * How many consecutive checks must find clock skew before a warning is logged.
+     * One is not enough, because a process that was suspended briefly sees outdated times.
+     */
     private static final int SKEW_WARNING_THRESHOLD = 3;
 
     private static final byte[] DATAGRAM_PREFIX = {'{', '"', 'c', 'l'};
@@ -54,7 +60,7 @@ public final class ClusterClock implements InstantSource {
     /** The offset of each other manager's clock from the local monotonic clock. */
     private final Map<String, Duration> offsets = new ConcurrentHashMap<>();
 
-    /** The offset of the cluster uptime from the local monotonic clock, if known. */
+    /** The offset from the local monotonic clock to the cluster's total uptime. Null if unknown. */
     private @Nullable Duration uptimeOffset;
 
     private int skewedCount;
@@ -75,9 +81,9 @@ public final class ClusterClock implements InstantSource {
     }
 
     /**
-     * Returns this host's time, clamped to the range on which a majority of the managers' clocks agree. Certificates
-     * use this time: with two managers neither clock can be proved wrong, and one that was set back must not make the
-     * other manager issue expired certificates.
+     * Returns the current time, corrected by the other managers' clocks. This host's time is clamped to the range on
+     * which a majority agrees. Certificates use this time: with two managers neither clock can be proved wrong, and one
+     * that was set back must not make the other manager issue expired certificates.
      */
     @Override
     public Instant instant() {
@@ -92,15 +98,18 @@ public final class ClusterClock implements InstantSource {
         return now.isAfter(readings.upperBound()) ? readings.upperBound() : now;
     }
 
-    /** Returns the latest time that a majority of managers' clocks have reached, or empty until it is known. */
+    /**
+     * Returns the current time as agreed by the managers. That is the latest time that a majority of their clocks have
+     * reached. Empty until it is known.
+     */
     public Optional<Instant> clusterTime() {
         ClockReadings readings = readClocks();
         return readings.hasQuorum() ? Optional.of(readings.lowerBound()) : Optional.empty();
     }
 
     /**
-     * Returns how far this host's clock is ahead of the other managers' (negative if behind), or empty until a majority
-     * of clocks is known. If two managers disagree, both report skew.
+     * Returns this host's clock offset from the other managers. It is positive if this host is ahead, and empty until a
+     * majority of clocks is known. If two managers disagree, both report skew.
      */
     public Optional<Duration> skew() {
         ClockReadings readings = readClocks();
@@ -124,7 +133,10 @@ public final class ClusterClock implements InstantSource {
             return sorted.get(sorted.size() - majority);
         }
 
-        /** Returns the earliest time that a majority of the voters' clocks have not passed. */
+        /**
+         * Returns an upper bound on the current time, based on the voters' clocks. It is the earliest time that a
+         * majority of those clocks have not passed.
+         */
         Instant upperBound() {
             return sorted.get(majority - 1);
         }
@@ -167,7 +179,10 @@ public final class ClusterClock implements InstantSource {
         }
     }
 
-    /** Handles a datagram if it carries another manager's time, and returns whether it did. Drops malformed ones. */
+    /**
+     * Processes a clock message from another manager. Returns false if the datagram is of another type. Drops malformed
+     * messages.
+     */
     public boolean receive(String sender, byte[] datagram) {
         for (int i = 0; i < DATAGRAM_PREFIX.length; i++) {
             if (datagram.length <= i || datagram[i] != DATAGRAM_PREFIX[i]) {
@@ -192,7 +207,7 @@ public final class ClusterClock implements InstantSource {
         return decrease.isNegative() || decrease.compareTo(MAX_MESSAGE_DELAY) > 0 ? measured : previous;
     }
 
-    /** Advances the count of how long the cluster has been running to the value in an applied command. */
+    /** Advances this manager's counter of cluster uptime to the given value. A lower value is ignored. */
     public synchronized void advanceUptime(Instant uptime) {
         Duration offset = Duration.between(monotonicClock.instant(), uptime);
         if (uptimeOffset == null || uptimeOffset.compareTo(offset) < 0) {
@@ -201,8 +216,8 @@ public final class ClusterClock implements InstantSource {
     }
 
     /**
-     * Returns the cluster uptime, truncated to milliseconds: the value in the latest command plus the time elapsed
-     * since. It never advances faster than real time, regardless of wall-clock changes.
+     * Returns the cluster's total running time, truncated to milliseconds. It is the value in the latest command plus
+     * the time elapsed since. It never advances faster than real time, regardless of wall-clock changes.
      */
     public synchronized Instant uptime() {
         Instant now = monotonicClock.instant();

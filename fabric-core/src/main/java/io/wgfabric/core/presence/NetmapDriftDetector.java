@@ -25,12 +25,12 @@ import org.jspecify.annotations.Nullable;
  * heartbeats are tracked separately from those gossiped by other managers, which may lie. Thread-safe.
  */
 public final class NetmapDriftDetector {
-    /** How long a node's netmap may be outdated or wrong before this is reported: three heartbeat intervals. */
+    /** The delay before a node's outdated or wrong netmap is reported. It is three heartbeat intervals. */
     public static final Duration GRACE_PERIOD = NodePresenceTracker.HEARTBEAT_INTERVAL.multipliedBy(3);
 
     private static final Logger LOGGER = System.getLogger(NetmapDriftDetector.class.getName());
 
-    /** The node that a heartbeat describes, and whether it arrived directly or through another manager. */
+    /** The origin of a heartbeat. {@code direct} is false if another manager relayed it. */
     private record ReportSource(NodeId node, boolean direct) {}
 
     /** A difference between a node's netmap and the expected one. It is reported once it has persisted. */
@@ -40,7 +40,7 @@ public final class NetmapDriftDetector {
 
     /** Recently published netmap versions. Thread-safe. */
     private static final class VersionHistory {
-        /** Recent netmap versions, oldest first, starting with the latest that every node should have by now. */
+        /** Recent netmap versions, oldest first. Every node should have the first one by now. */
         private final Deque<PublishedVersion> versions = new ArrayDeque<>();
 
         /** Returns the netmap version that every node should have received by now. */
@@ -69,7 +69,7 @@ public final class NetmapDriftDetector {
     private final Map<NodeId, VersionHistory> spokeHistories = new ConcurrentHashMap<>();
 
     /**
-     * Compares the netmap reported in a heartbeat with the one that this manager has signed.
+     * Checks whether a node's heartbeat reports the expected netmap.
      *
      * @param direct whether the heartbeat came directly from the node
      * @param published the netmap that this manager has signed for the node
@@ -141,13 +141,13 @@ public final class NetmapDriftDetector {
         long increase = previous == null || total < previous ? total : total - previous;
         rejectedCount.add(increase);
         if (increase > 0 && (previous == null || previous == 0 || total < previous)) {
-            String message = "Node {0} has rejected {1} netmaps: a manager or an on-path attacker is sending"
-                    + " modified, stale or foreign netmaps; see the agent log on that node";
+            String message = "Node {0} rejected {1} configuration updates as modified, outdated or not meant for it; a"
+                    + " manager or the connection may be compromised. See the agent log on that node";
             LOGGER.log(Level.WARNING, message, node, total);
         }
     }
 
-    /** Returns a description of a persistent mismatch in a node's netmap, or null if none is known. */
+    /** Describes how a node's netmap differs from the expected one. Null unless the difference has persisted. */
     public @Nullable String describe(NodeId node) {
         for (boolean direct : new boolean[] {true, false}) {
             Mismatch mismatch = mismatches.get(new ReportSource(node, direct));
@@ -158,7 +158,7 @@ public final class NetmapDriftDetector {
         return null;
     }
 
-    /** Returns the number of times that a node's netmap was found to differ persistently from the expected one. */
+    /** Returns how often a node was found to have the wrong netmap. Only persistent mismatches count. */
     public long count() {
         return driftCount.sum();
     }

@@ -26,17 +26,22 @@ import tools.jackson.core.type.TypeReference;
  * matter. Thread-safe.
  */
 public final class NodePresenceTracker {
-    /** The interval between a node's liveness signals: heartbeats or acknowledgments on its netmap stream. */
+    /** How often a node signals that it is alive. It sends a heartbeat or an acknowledgment on its netmap stream. */
     public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(5);
 
-    /** The heartbeat interval of an idle node with an open netmap stream; below the 30 s connection timeout. */
+    /**
+     * The heartbeat interval of an idle node. It applies while the node's netmap stream is open, and is below the 30 s
+     * connection timeout.
+     */
     public static final Duration IDLE_HEARTBEAT_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(5);
 
-    /** The heartbeat interval of a router or gateway that has a standby to fail over to. */
+    /**
+     * The heartbeat interval of a node that needs fast failover. This applies to a router or gateway with a standby.
+     */
     public static final Duration FAILOVER_HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
     /** The time without a heartbeat after which a node is suspected of being offline. */
     public static final Duration SUSPECT_AFTER = Duration.ofSeconds(11);
-    /** The time without a heartbeat after which a node is offline, so that all managers notice within 15 s. */
+    /** The time without a heartbeat after which a node is offline. Chosen so that all managers notice in 15 s. */
     public static final Duration OFFLINE_AFTER = Duration.ofSeconds(14);
 
     private static final int HEARTBEATS_PER_DATAGRAM = 400;
@@ -70,13 +75,16 @@ public final class NodePresenceTracker {
         }
     }
 
-    /** A node's tunnel status reports, gossiped apart from heartbeats so that older managers can parse those. */
+    /**
+     * A message between managers with the status of one node's tunnels.
+     * It is separate from the heartbeat message, whose format older managers must still be able to parse.
+     */
     record TunnelReportGossip(NodeId node, long ageMillis, List<TunnelReport> pairs) {
         TunnelReportGossip {
             Objects.requireNonNull(node);
             if (pairs.size() > Heartbeat.MAX_PAIRS) {
-                throw new IllegalArgumentException("gossip message from another manager has more tunnel status"
-                        + " reports for one node than a heartbeat may contain");
+                throw new IllegalArgumentException("gossip message from another manager must contain at most "
+                        + Heartbeat.MAX_PAIRS + " tunnel status reports per node");
             }
             pairs = List.copyOf(pairs);
         }
@@ -92,7 +100,7 @@ public final class NodePresenceTracker {
     private record TimedTunnelReports(Instant at, List<TunnelReport> pairs) {}
 
     /**
-     * A node's latest heartbeat and its time by this manager's clock.
+     * The latest heartbeat from a node. Its times are on this manager's clock.
      *
      * @param since the start of the current run of heartbeats without an offline gap
      * @param by the Raft member ID of the manager that received it; null for this manager
@@ -105,7 +113,10 @@ public final class NodePresenceTracker {
             @Nullable String from,
             Heartbeat heartbeat) {
 
-        /** Keeps the newer of two heartbeats, with the earlier start time unless the node was offline in between. */
+        /**
+         * Merges two heartbeat records of a node. Returns the newer one, with the earlier "online since" time if the
+         * node stayed online.
+         */
         private static LastHeartbeat merged(LastHeartbeat a, LastHeartbeat b) {
             LastHeartbeat later = a.at.isBefore(b.at) ? b : a;
             LastHeartbeat earlier = a.at.isBefore(b.at) ? a : b;
@@ -143,9 +154,9 @@ public final class NodePresenceTracker {
     private final Map<NodeId, LastHeartbeat> pendingGossip = new ConcurrentHashMap<>();
     private final Map<NodeId, TimedTunnelReports> pendingPairGossip = new ConcurrentHashMap<>();
     private final Map<NodeId, DeviceSession> deviceSessions = new ConcurrentHashMap<>();
-    private final TunnelReportTable pairs;
+    private final TunnelStatusTable pairs;
 
-    /** When this manager began waiting for each node that has not sent a heartbeat yet. */
+    /** The start time of the wait for each node's first heartbeat. */
     private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
 
     private final InstantSource clock;
@@ -156,7 +167,7 @@ public final class NodePresenceTracker {
     public NodePresenceTracker(InstantSource clock) {
         this.clock = clock;
         startedAt = clock.instant();
-        pairs = new TunnelReportTable(startedAt);
+        pairs = new TunnelStatusTable(startedAt);
     }
 
     /** Returns the current time on the clock that all timestamps of this class use. */
@@ -164,7 +175,7 @@ public final class NodePresenceTracker {
         return clock.instant();
     }
 
-    /** Records a local heartbeat, which has no source address. */
+    /** Records a locally generated heartbeat. It has no source address. */
     public void recordHeartbeat(NodeId node, Heartbeat heartbeat) {
         recordHeartbeat(node, null, heartbeat);
     }
@@ -180,7 +191,7 @@ public final class NodePresenceTracker {
         }
     }
 
-    /** Records that a node was alive {@code age} ago, although it sent no new heartbeat. */
+    /** Records evidence other than a heartbeat that a node is alive. {@code age} is the age of that evidence. */
     public void confirmAlive(NodeId node, Duration age) {
         Instant at = clock.instant().minus(age);
         LastHeartbeat renewed = heartbeats.computeIfPresent(
@@ -192,12 +203,11 @@ public final class NodePresenceTracker {
         }
     }
 
-    /** Returns whether a node is tracked, because it has sent a heartbeat or its liveness has been queried. */
     private boolean isKnown(NodeId node) {
         return heartbeats.containsKey(node) || missingSince.containsKey(node);
     }
 
-    /** Returns a node's tunnel status reports, sorted by peer ID, with current handshake ages. */
+    /** Returns the reported status of each of a node's tunnels. Sorted by peer ID; handshake ages are as of now. */
     public List<TunnelReport> pairs(NodeId node) {
         return pairs.reportsOf(node, clock.instant());
     }
@@ -246,13 +256,19 @@ public final class NodePresenceTracker {
         return status(node) == Status.OFFLINE;
     }
 
-    /** Returns the time of a node's last heartbeat or, if it has sent none, when it was first queried. */
+    /**
+     * Returns the time of a node's last heartbeat. If there was none, returns when this method was first called for the
+     * node.
+     */
     public Instant silentSince(NodeId node) {
         LastHeartbeat last = heartbeats.get(node);
         return last == null ? missingSince.computeIfAbsent(node, id -> clock.instant()) : last.at();
     }
 
-    /** Returns how long a node has been silent, counting at most from when this manager started tracking it. */
+    /**
+     * Returns the time since a node's last heartbeat. If there was none, counts from when this manager began tracking
+     * the node.
+     */
     public Duration silence(NodeId node) {
         return Duration.between(silentSince(node), clock.instant());
     }
@@ -266,7 +282,10 @@ public final class NodePresenceTracker {
         pairs.retain(isMember);
     }
 
-    /** Broadcasts the heartbeats received since the last call. A new manager also requests the others' tables. */
+    /**
+     * Forwards newly received node heartbeats to the other managers. A newly started manager also requests all
+     * heartbeats that the others know.
+     */
     public void gossip(ReplicatedLog log) {
         Instant now = clock.instant();
         if (!receivedGossip && Duration.between(startedAt, now).compareTo(OFFLINE_AFTER) < 0) {

@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * A token bucket rate limiter (as in RFC 2697) with one bucket per source: the IP address of an unauthenticated client,
- * or the ID of an authenticated one. Thread-safe.
+ * A token bucket rate limiter with one bucket per client (as in RFC 2697). A client is identified by its ID if it is
+ * authenticated, and otherwise by its IP address. Thread-safe.
  */
 public final class RateLimiter {
     /** The most clients to track. The least recently seen one is evicted and later starts with a full bucket. */

@@ -5,20 +5,20 @@ import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
- * Collects short tasks and runs them as one batch after the work already queued on the underlying executor. Commands
- * that are prepared in sequence thus reach the log together and share its messages and disk writes. An idle executor
- * adds no delay. Thread-safe.
+ * An executor that runs short tasks in batches. A batch runs after the work already queued on the underlying executor.
+ * Commands that are prepared in sequence thus reach the log together and share its messages and disk writes. An idle
+ * executor adds no delay. Thread-safe.
  */
 final class BatchingExecutor implements Executor {
     private final Executor workers;
     private List<Runnable> pending = new ArrayList<>();
 
-    /** Creates an executor that runs its batches on {@code workers}, which must start tasks in submission order. */
+    /** Creates a batching executor. Batches run on {@code workers}, which must start tasks in submission order. */
     BatchingExecutor(Executor workers) {
         this.workers = workers;
     }
 
-    /** Adds a task, which must not throw, to the next batch. */
+    /** Adds a task to the next batch. The task must not throw. */
     @Override
     public void execute(Runnable task) {
         boolean first;

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Derives change events from the audit log, which is already replicated and numbered. */
+/** Derives change events from the audit log. That log is already replicated and numbered. */
 final class ChangeFeed {
     private static final int MAX_ENTRIES = 1_000;
 
@@ -61,7 +61,10 @@ final class ChangeFeed {
                 : Stream.of(joined);
     }
 
-    /** Returns a join event for each imported device. They share one audit entry, so they are found by join time. */
+    /**
+     * Returns a join event for each imported WireGuard client. The clients of one import share an audit entry, so they
+     * are found by join time.
+     */
     private static Stream<Event> importEvents(AuditEntry entry, FabricView view) {
         return Stream.concat(view.nodes().stream(), view.removedNodes().stream().map(RemovedNode::node))
                 .filter(node -> node.isDevice() && node.joined().equals(entry.time()))

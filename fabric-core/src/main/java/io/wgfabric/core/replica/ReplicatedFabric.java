@@ -3,11 +3,11 @@ package io.wgfabric.core.replica;
 import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.UnavailableException;
@@ -74,7 +74,10 @@ public final class ReplicatedFabric implements Fabric {
     private final Set<Runnable> changeWaiters = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean notifying = new AtomicBoolean();
-    /** The number of nodes, tokens and stored results from which replicas are compared only at checkpoints. */
+    /**
+     * The number of stored items at which the cluster state counts as large. Items are nodes, tokens and command
+     * results. Replicas of a large state are compared only every 1,000 revisions.
+     */
     private static final int LARGE_STATE_THRESHOLD = 5_000;
 
     private static final int CHECKPOINT_INTERVAL = 1_000;
@@ -119,9 +122,11 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /**
-     * Opens the fabric as an older software version would, supporting only the given feature level.
+     * Opens the replicated state while emulating an older release. Only commands up to feature level {@code
+     * supportedLevel} are supported.
      *
-     * @throws io.wgfabric.core.log.ReplicatedLogException if the stored state has a higher level; the message explains the fix
+     * @throws io.wgfabric.core.log.ReplicatedLogException if the stored state has a higher level; the message explains
+     *     the fix
      */
     public static ReplicatedFabric open(ReplicatedLog log, InstantSource clock, int supportedLevel) {
         ReplicatedFabric fabric = new ReplicatedFabric(log, clock, supportedLevel);
@@ -136,7 +141,7 @@ public final class ReplicatedFabric implements Fabric {
         return clock;
     }
 
-    /** Returns the time at which a command would be evaluated now. It is never before the previous command's time. */
+    /** Returns the timestamp that a command submitted now would get. It is never before the previous command's time. */
     public Instant time() {
         Instant stateTime = state.time();
         return clock.clusterTime().filter(stateTime::isBefore).orElse(stateTime);
@@ -157,7 +162,7 @@ public final class ReplicatedFabric implements Fabric {
         try {
             clock.broadcastTime();
         } catch (RuntimeException e) {
-            LOGGER.log(Level.DEBUG, "Failed to broadcast the local time; retrying", e);
+            LOGGER.log(Level.DEBUG, "Failed to send this manager's clock time to the other managers; retrying", e);
         }
     }
 
@@ -175,8 +180,8 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /**
-     * Submits a command from a worker thread, in one batch with the commands that other workers are preparing. Commands
-     * passed to {@link #submit} later may overtake it.
+     * Submits a command asynchronously for batching. It can be appended to the log together with other commands.
+     * Commands passed to {@link #submit} later may overtake it.
      */
     public CompletionStage<Outcome> submitBatched(Actor actor, RequestId request, Command command) {
         return submit(actor, request, command, batchingExecutor);
@@ -193,7 +198,11 @@ public final class ReplicatedFabric implements Fabric {
                 .thenCompose(currentAuthorizer::allow)
                 .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(failure -> {
-                    LOGGER.log(Level.WARNING, "Application authorizer failed or timed out", failure);
+                    LOGGER.log(
+                            Level.WARNING,
+                            "Command not applied: the embedding application's "
+                                    + "authorization callback failed or timed out",
+                            failure);
                     throw notApplied("application authorizer failed or timed out", failure);
                 })
                 .thenCompose(allowed -> allowed ? propose(actor, request, command, appendExecutor) : denied());
@@ -213,7 +222,10 @@ public final class ReplicatedFabric implements Fabric {
         authorizer = newAuthorizer;
     }
 
-    /** Returns the executor that keeps cryptography and encoding off caller and log threads. Tasks must not block. */
+    /**
+     * Returns the executor for cryptography and encoding. It keeps that work off the callers' threads and the Raft
+     * log's threads. Tasks must not block.
+     */
     public Executor workers() {
         return workers;
     }
@@ -244,9 +256,9 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /**
-     * Returns the state whose digest managers compare to detect diverged replicas. This is the latest state or, if the
-     * state is large, the latest at a revision that is a multiple of {@value #CHECKPOINT_INTERVAL}. All managers choose
-     * the same way.
+     * Returns the cluster state to hash for the replica consistency check. Managers compare the digests to detect
+     * diverged replicas. The result is the latest state or, if the state is large, the latest at a revision that is a
+     * multiple of {@value #CHECKPOINT_INTERVAL}. All managers choose the same way.
      *
      * @return empty if the state is large and has not reached such a revision since this manager started
      */
@@ -272,9 +284,9 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /**
-     * Builds a command from the latest state and submits it, unless this request ID was already handled. Use this for
-     * commands with random data, which differ on every attempt. A retry returns the original outcome, so the caller
-     * must check its events to confirm that it came from the same kind of command.
+     * Submits a command at most once per request ID. The command is built from the latest state. Use this for commands
+     * with random data, which differ on every attempt. A retry returns the original outcome, so the caller must check
+     * its events to confirm that it came from the same kind of command.
      */
     public CompletionStage<Outcome> submitOnce(
             Actor actor, RequestId request, Function<FabricView, Command> commandFactory) {
@@ -288,9 +300,9 @@ public final class ReplicatedFabric implements Fabric {
                                         : CompletableFuture.completedFuture(outcome)));
     }
 
-    /** Returns the rejection for a request ID that was already used for a different kind of request. */
-    public static RejectedException requestIdReused() {
-        return new RejectedException(new Rejection(
+    /** Returns the exception for a reused request ID. The ID's first use was for a different kind of request. */
+    public static CommandRejectedException requestIdReused() {
+        return new CommandRejectedException(new Rejection(
                 Reason.REQUEST_ID_REUSED, "request ID was already used for a different request; use a new one"));
     }
 
@@ -316,7 +328,7 @@ public final class ReplicatedFabric implements Fabric {
         return log.barrier(TIMEOUT).thenApply(ignored -> view());
     }
 
-    /** Returns the complete cluster state after a quorum has confirmed that it is current, e.g. for a backup. */
+    /** Returns the complete cluster state after a quorum has confirmed that it is current. Used for backups. */
     public CompletionStage<FabricState> freshState() {
         return log.barrier(TIMEOUT).thenApply(ignored -> state);
     }
@@ -373,7 +385,7 @@ public final class ReplicatedFabric implements Fabric {
         }
     }
 
-    /** Applies committed log entries to the fabric's state. Called by one thread at a time. */
+    /** Applies committed log entries to the cluster state. Called by one thread at a time. */
     private final class StateApplier implements ReplicatedStateMachine {
         @Override
         public byte[] apply(long index, byte[] command) {
@@ -383,7 +395,7 @@ public final class ReplicatedFabric implements Fabric {
         }
 
         /**
-         * Validates a command that another manager proposes and records that manager's authenticated identity. A
+         * Validates a command that another manager proposes. Also records the proposer's authenticated identity. A
          * compromised manager can thus neither impersonate another in the audit log nor halt all replicas.
          */
         @Override
@@ -405,13 +417,16 @@ public final class ReplicatedFabric implements Fabric {
             install(StateCodec.decodeState(snapshot));
         }
 
-        /** Replaces the current state. Halts if it needs newer software, before an unknown command can arrive. */
+        /**
+         * Replaces this replica's cluster state. Halts if it needs newer software, before an unknown command can
+         * arrive.
+         */
         private void install(FabricState newState) {
             Cluster cluster = newState.cluster();
             if (cluster != null && cluster.level() > supportedLevel) {
-                throw new IllegalStateException(
-                        "this manager's software is too old: the cluster is at feature level " + cluster.level()
-                                + ", but it supports only up to " + supportedLevel + "; install a newer version");
+                throw new IllegalStateException("this manager's software is too old: the cluster is at feature level "
+                        + cluster.level() + ", but this manager supports only up to " + supportedLevel
+                        + "; install a newer version");
             }
             clock.advanceUptime(newState.uptime());
             if (newState.revision().number() % CHECKPOINT_INTERVAL == 0) {

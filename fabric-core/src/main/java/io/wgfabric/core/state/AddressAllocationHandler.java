@@ -155,9 +155,13 @@ final class AddressAllocationHandler {
             return rejected(address, Reason.INVALID, error);
         }
         NodeName owner = allocator.reserved().get(address);
-        if (GatewaySettings.RESERVED_NAME.equals(owner) && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
+        if (GatewaySettings.RESERVED_NAME.equals(owner)
+                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.SITES)) {
             return addressTaken(
-                    address, "address %s belongs to the gateways and is used in device configuration files", address);
+                    address,
+                    "cannot release address %s: it is the gateway address in the "
+                            + "configuration files of agentless WireGuard clients",
+                    address);
         }
         if (owner != null) {
             tx.addresses = allocator.unreserve(address);
@@ -176,7 +180,8 @@ final class AddressAllocationHandler {
         }
         AddressAllocator.AddressHold coolDown = allocator.activeHold(address, tx.time);
         if (coolDown == null) {
-            String template = "address %s is neither reserved nor in cool-down; see 'fabric ipam list'";
+            String template = "cannot release address %s: it is neither reserved nor"
+                    + " waiting to be reused; see 'fabric ipam list'";
             return rejected(address, Reason.ADDRESS_UNKNOWN, template, address);
         }
         tx.addresses = allocator.endCoolDown(address);

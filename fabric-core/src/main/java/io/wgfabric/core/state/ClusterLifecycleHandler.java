@@ -46,7 +46,8 @@ final class ClusterLifecycleHandler {
     static CommandHandlerResult recover(StateTransaction tx, RecoverCluster command) {
         Cluster cluster = tx.requireCluster();
         if (command.epoch() != cluster.epoch() + 1) {
-            String template = "cannot advance the cluster from epoch %s to epoch %s";
+            String template = "cannot recover the cluster: its epoch (recovery counter) is %s and"
+                    + " must increase by exactly 1, but the request specifies %s";
             return rejected(command.survivor(), Reason.INVALID, template, cluster.epoch(), command.epoch());
         }
         if (command.reason().length() > Limits.MAX_REASON_LENGTH) {

@@ -115,7 +115,12 @@ public final class CommandRegistry {
                     RecordRefusal.class,
                     c -> system(c.subject()),
                     PermissionChecker::recordRejection),
-            define("raise-level/1", 1, RaiseLevel.class, c -> system("level " + c.level()), FeatureLevelHandler::raise),
+            define(
+                    "raise-level/1",
+                    1,
+                    RaiseLevel.class,
+                    c -> system("level " + c.level()),
+                    FeatureLevelUpgradeHandler::raise),
             define(
                     "recover-cluster/1",
                     1,
@@ -184,7 +189,7 @@ public final class CommandRegistry {
                     3,
                     SetTime.class,
                     c -> admins("time"),
-                    (tx, envelope, c) -> ClusterTimeHandler.set(tx, envelope)),
+                    (tx, envelope, c) -> ClusterTimeResetHandler.set(tx, envelope)),
             define("renew-node/1", 5, RenewNode.class, c -> operators(c.node()), NodeHandler::renew),
             define("rename-node/1", 5, RenameNode.class, c -> operators(c.node()), NodeHandler::rename),
             define("tag-node/1", 5, TagNode.class, c -> operators(c.node()), NodeHandler::tag),
@@ -292,7 +297,7 @@ public final class CommandRegistry {
         return definitionOf(envelope.command()).handle(tx, envelope);
     }
 
-    /** Returns the request to pass to the application's {@link Authorizer}, or null if the command is exempt. */
+    /** Builds the request for the application's {@link Authorizer}. Null if the command is exempt from that check. */
     public static Authorizer.@Nullable AuthorizationRequest authorizationRequest(
             FabricView view, Actor actor, Command command) {
         Object subject = requirement(command).subject();

@@ -17,7 +17,7 @@ import io.wgfabric.api.node.DeviceSpec;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.NodeRouting;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Handles the commands that configure gateways and add or move devices. */
+/** Handles the commands for agentless WireGuard clients (devices) and the gateway nodes that serve them. */
 public final class DeviceHandler {
     /** The name of the secret that holds the gateways' shared private key. */
     public static final String GATEWAY_KEY_NAME = "gateway-key";
@@ -40,7 +40,7 @@ public final class DeviceHandler {
 
     private DeviceHandler() {}
 
-    /** Returns the name of the secret that holds a device's PSK. */
+    /** Returns the name of the cluster secret that holds a device's pre-shared key. */
     public static String pskSecretName(NodeId device) {
         return "device-key-" + device;
     }
@@ -92,11 +92,13 @@ public final class DeviceHandler {
             // The system actor may only create the first key, so that two racing managers cannot replace each other's
             // key.
             if (command.secret() == null || (current != null && tx.actor.kind() == Actor.Kind.SYSTEM)) {
-                return TemplatedMessage.of("the gateway key was changed concurrently; retry the request");
+                return TemplatedMessage.of(
+                        "another request changed the WireGuard key of the gateway nodes; retry this request");
             }
             if (!command.devices().isEmpty() && countDevices(tx) > 0) {
-                return TemplatedMessage.of("the existing devices use a different gateway key than the imported ones;"
-                        + " remove them first, or add the new devices with 'fabric device add'");
+                return TemplatedMessage.of("cannot import this WireGuard server: its key would replace the gateway"
+                        + " key that existing devices (WireGuard clients) use; remove those devices"
+                        + " first, or add each new client with 'fabric device add'");
             }
         }
         int port = command.shared().port();
@@ -104,13 +106,15 @@ public final class DeviceHandler {
             Node node = tx.nodes().get(id);
             if (node == null || !node.isHub()) {
                 return TemplatedMessage.of(
-                        "a gateway must be a hub; run 'fabric node hub %s'", node == null ? id : node.name());
+                        "a gateway for WireGuard clients must also be a hub (a node that"
+                                + " relays traffic); run 'fabric node hub %s' first",
+                        node == null ? id : node.name());
             }
             if (node.endpoints().mainPort() == port || node.endpoints().sparePort() == port) {
                 return TemplatedMessage.of(
-                        "node %s already uses port %s for the mesh;"
-                                + " choose a gateway with a different --wireguard-port, or a different port for"
-                                + " devices",
+                        "node %s cannot be a gateway for WireGuard clients on port %s, which it uses for tunnels"
+                                + " to other nodes; choose another gateway port,"
+                                + " or a node with a different --wireguard-port",
                         node.name(), port);
             }
         }
@@ -129,16 +133,25 @@ public final class DeviceHandler {
         }
         if (sealingGeneration != tx.sealing.generation()) {
             return rejected(
-                    name, Reason.SEALING_OUTDATED, "the sealing key was rotated concurrently; retry the request");
+                    name,
+                    Reason.SEALING_OUTDATED,
+                    "the key that encrypts the cluster's secrets was just rotated; retry the request");
         }
         if (secret.length() == 0 || secret.length() > MAX_SEALED_BYTES) {
-            return rejected(name, Reason.INVALID, "a sealed key must be 1 to %s bytes long", MAX_SEALED_BYTES);
+            return rejected(
+                    name,
+                    Reason.INVALID,
+                    "an encrypted gateway key or pre-shared key must be 1 to %s bytes long",
+                    MAX_SEALED_BYTES);
         }
         tx.secrets = tx.secrets.plus(name, secret);
         return null;
     }
 
-    /** Stores the gateway settings and reserves their addresses. Returns a rejection if an address is unavailable. */
+    /**
+     * Stores the settings of the gateways that serve agentless clients. Also reserves the gateways' overlay addresses.
+     * Returns a rejection if an address is unavailable.
+     */
     private static @Nullable CommandHandlerResult applyGatewaySettings(StateTransaction tx, GatewaySettings requested) {
         GatewaySettings current = gatewaySettings(tx);
         List<Address> currentAddresses = current == null ? List.of() : current.addresses();
@@ -167,7 +180,7 @@ public final class DeviceHandler {
     static CommandHandlerResult add(StateTransaction tx, InternalCommand.AddDevice command) {
         DeviceSpec device = command.device();
         NodeId id = device.id();
-        NodeKeys keys = new NodeKeys(device.key(), device.key());
+        NodePublicKeys keys = new NodePublicKeys(device.key(), device.key());
         Token token = command.token() == null ? null : tx.tokens.get(command.token());
         List<Address> addresses = new ArrayList<>(device.addresses());
         CommandHandlerResult rejection = Stream.<Supplier<@Nullable CommandHandlerResult>>of(
@@ -212,8 +225,8 @@ public final class DeviceHandler {
         boolean usesDefaults = device.routes().isEmpty() && device.addresses().isEmpty();
         if (tx.actor.kind() == Actor.Kind.TOKEN
                 && !(usesDefaults && token != null && token.text().equals(tx.actor.id()))) {
-            String message = "a device that is added with a token cannot specify routes or addresses;"
-                    + " ask an operator to add it";
+            String message = "a join token does not allow choosing routes or addresses for a device"
+                    + " (WireGuard client); omit them, or ask an operator to add the device";
             return rejected(device.id(), Reason.NOT_ALLOWED, message);
         }
         return token == null ? null : TokenHandler.validate(tx, token, Role.DEVICE);
@@ -222,11 +235,13 @@ public final class DeviceHandler {
     private static @Nullable CommandHandlerResult validate(StateTransaction tx, DeviceSpec device) {
         GatewaySettings settings = gatewaySettings(tx);
         if (settings == null || initialGateway(tx) == null) {
-            String message = "the cluster has no gateway; set one with 'fabric device gateways NODE'";
+            String message = "the cluster has no gateway node for WireGuard clients to"
+                    + " connect to; set one with 'fabric device gateways NODE'";
             return rejected(device.id(), Reason.INVALID, message);
         }
         if (settings.key().equals(device.key())) {
-            String message = "this public key belongs to the gateways; specify the device's own key";
+            String message = "this public key is already used by the gateway nodes; specify the"
+                    + " public key of the WireGuard client that you are adding";
             return rejected(device.id(), Reason.KEY_TAKEN, message);
         }
         if (countDevices(tx) >= Limits.MAX_DEVICES) {
@@ -241,7 +256,10 @@ public final class DeviceHandler {
         return error == null ? null : rejected(device.id(), Reason.INVALID, error);
     }
 
-    /** Leases the addresses that a device already has. Returns a rejection if one is unavailable, otherwise null. */
+    /**
+     * Leases the specific IP addresses requested for an agentless client. Returns a rejection if one is unavailable,
+     * otherwise null.
+     */
     private static @Nullable CommandHandlerResult lease(StateTransaction tx, DeviceSpec device) {
         for (Address address : device.addresses()) {
             TemplatedMessage error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
@@ -253,7 +271,10 @@ public final class DeviceHandler {
         return null;
     }
 
-    /** Returns the gateway that a new device will most likely use: the one at the configured host, or the oldest. */
+    /**
+     * Returns the gateway node that a new agentless client will most likely connect to.
+     * This is the node whose address is in the gateway settings, or else the oldest gateway.
+     */
     private static @Nullable NodeId initialGateway(StateTransaction tx) {
         String host = Objects.requireNonNull(gatewaySettings(tx)).host();
         return tx.nodes().values().stream()
@@ -269,7 +290,10 @@ public final class DeviceHandler {
     static CommandHandlerResult move(StateTransaction tx, InternalCommand.MoveDevices command) {
         Node gateway = tx.nodes().get(command.gateway());
         if (gateway == null || !gateway.isActive() || !gateway.isGateway()) {
-            return rejected(command.gateway(), Reason.NODE_WRONG_STATE, "the node is not an active gateway");
+            return rejected(
+                    command.gateway(),
+                    Reason.NODE_WRONG_STATE,
+                    "cannot move agentless devices to this node: it is not an active gateway");
         }
         for (NodeId id : command.devices()) {
             Node device = tx.nodes().get(id);

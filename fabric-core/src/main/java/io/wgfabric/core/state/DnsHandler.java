@@ -73,7 +73,7 @@ final class DnsHandler {
         return accepted(SUBJECT, "%s at %s", upstream.domain(), upstream.servers());
     }
 
-    /** Returns whether a custom record has this name, which makes it unavailable to nodes. */
+    /** Returns whether a custom DNS record has this name. If so, no node can take the name. */
     static boolean hasRecord(StateTransaction tx, NodeName name) {
         return tx.cluster != null
                 && tx.cluster.dns().records().stream()

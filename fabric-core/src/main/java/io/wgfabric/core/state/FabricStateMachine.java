@@ -16,8 +16,8 @@ import io.wgfabric.core.state.model.IdempotencyTable;
 import java.time.Instant;
 
 /**
- * The replicated state machine: a pure, total function from a state and a command envelope to a new state and an
- * outcome.
+ * The cluster's replicated state machine. It is a pure, total function from a state and a command envelope to a new
+ * state and an outcome.
  *
  * <p>Every command, accepted or rejected, produces a new revision and one audit entry. The exceptions are commands
  * whose request ID is already stored and commands that find the idempotency table full.
@@ -73,7 +73,7 @@ public final class FabricStateMachine {
         Outcome outcome = rejection == null
                 ? new Outcome.Accepted(tx.revision, tx.events)
                 : new Outcome.Rejected(tx.revision, rejection);
-        boolean separatesRoutineAudit = FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION);
+        boolean separatesRoutineAudit = FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION);
         boolean routine = separatesRoutineAudit && isRoutine(envelope.actor(), envelope.command(), rejection != null);
         AuditLogHashChain updatedChain = (routine ? state.routineAudit() : state.audit())
                 .append(
@@ -102,7 +102,10 @@ public final class FabricStateMachine {
                 outcome);
     }
 
-    /** Returns whether a command is automatic or a node's own update, and so belongs in the routine audit log. */
+    /**
+     * Returns whether a command belongs in the audit log for routine changes. These are automatic changes and updates
+     * that nodes make to themselves.
+     */
     private static boolean isRoutine(Actor actor, Command command, boolean rejected) {
         if (command instanceof InternalCommand.BypassHub
                 || command instanceof InternalCommand.MoveDevices
@@ -129,8 +132,9 @@ public final class FabricStateMachine {
     }
 
     /**
-     * Renders a message in the wording of the state to which the command is applied. A state without a cluster uses the
-     * legacy wording, because every version must be able to replay the start of a log.
+     * Formats a message in the wording that all managers support. The cluster's feature level selects the current or
+     * legacy wording. A state without a cluster uses the legacy wording, because every version must be able to replay
+     * the start of a log.
      */
     static String render(FabricState state, TemplatedMessage message) {
         return state.cluster() != null && state.cluster().level() >= FeatureLevels.REVISED_MESSAGES

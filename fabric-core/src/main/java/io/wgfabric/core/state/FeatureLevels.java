@@ -1,10 +1,10 @@
 package io.wgfabric.core.state;
 
 /**
- * The cluster's compatibility versions (feature levels), each of which enables more commands and behavior. Every
- * manager of a cluster can read the commands of its level. Each command has a minimum level
- * ({@link CommandRegistry#requiredFeatureLevel}). The leader raises the level once every manager supports the next one,
- * which allows rolling upgrades. The level never decreases.
+ * The compatibility versions of a cluster, called feature levels. Each level enables more commands and behavior. Every
+ * manager of a cluster can read the commands of its level. Each command has a minimum level ({@link
+ * CommandRegistry#requiredFeatureLevel}). The leader raises the level once every manager supports the next one, which
+ * allows rolling upgrades. The level never decreases.
  *
  * <ul>
  *   <li>1: the features of the first release.
@@ -23,28 +23,40 @@ package io.wgfabric.core.state;
  * outcomes and nodes. Changing even one character of it requires a new level.
  */
 public final class FeatureLevels {
-    /** The feature level that every version supports. */
+    /** The lowest feature level (cluster compatibility version), which every release supports. */
     public static final int INITIAL = 1;
 
-    /** The highest feature level that this version supports. */
+    /** The highest feature level (version of the replicated command set) that this build supports. */
     public static final int LATEST = 10;
 
-    /** The feature level from which commands are dated by a majority of the managers' clocks, not by one clock. */
+    /** The cluster protocol version that introduced a shared clock. A majority of managers agree on timestamps. */
     public static final int CLUSTER_TIME = 3;
 
-    /** The feature level from which commands cannot escalate privileges or flood the administrative audit log. */
+    /**
+     * The cluster compatibility version that added privilege separation. From this feature level on, commands cannot
+     * escalate privileges or flood the administrative audit log.
+     */
     public static final int PRIVILEGE_SEPARATION = 4;
 
-    /** The feature level from which managers can create operators and replaced ephemeral nodes pass on addresses. */
+    /**
+     * The cluster protocol version (feature level) that added replacement of ephemeral nodes. A new ephemeral node can
+     * take over the addresses of the one that it replaces. This level also lets managers create API credentials.
+     */
     public static final int NODE_LIFECYCLE = 5;
 
-    /** The feature level from which subnet routes may overlap only if an operator declares them the same site. */
+    /**
+     * The cluster protocol version that began rejecting overlapping subnet routes. An overlap is allowed if the routes
+     * are declared to lead to the same site.
+     */
     public static final int SITES = 7;
 
-    /** The feature level from which tenants require the hub topology and unresponsive hubs are bypassed. */
+    /**
+     * The cluster compatibility version that introduces tenants. They require the hub-and-spoke topology. This version
+     * also adds hub failover.
+     */
     public static final int TENANTS = 8;
 
-    /** The feature level from which the state machine uses the current wording of its messages. */
+    /** The cluster compatibility version (feature level) that introduced the current message texts. */
     public static final int REVISED_MESSAGES = 10;
 
     private FeatureLevels() {}

@@ -18,7 +18,7 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.PresharedKeyState;
 import io.wgfabric.api.security.SigningKeyType;
@@ -31,8 +31,8 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that the cluster submits internally, on its own behalf or for a node. These commands are not public API,
- * because they carry keys, IDs or check results that only the creating component can provide.
+ * A command that only the cluster itself submits. The cluster acts on its own behalf or for a node. These commands are
+ * not public API, because they carry keys, IDs or check results that only the creating component can provide.
  */
 public sealed interface InternalCommand extends Command.Internal {
     /**
@@ -114,7 +114,8 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Adds a node, atomically consuming one use of the token, allocating addresses and registering the keys.
+     * Adds a node to the cluster. It atomically consumes one use of the token, allocates addresses and registers the
+     * keys.
      *
      * @param token the join token; null only for a manager that joins while there is no other manager
      * @param name the node name; null to derive it from the node ID
@@ -125,7 +126,7 @@ public sealed interface InternalCommand extends Command.Internal {
             NodeId node,
             Role role,
             @Nullable NodeName name,
-            NodeKeys keys,
+            NodePublicKeys keys,
             NodeEndpoints endpoints,
             @Nullable ManagerEndpoints services)
             implements InternalCommand {
@@ -158,7 +159,10 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Publishes the new public key of a node's idle WireGuard interface during a key rotation. */
+    /**
+     * Publishes a node's new public key during a key rotation. The key is for the WireGuard interface that is not in
+     * use.
+     */
     record PublishKey(NodeId node, InterfaceSlot plane, PublicKey key) implements InternalCommand {
         public PublishKey {
             Objects.requireNonNull(node);
@@ -168,8 +172,9 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Ends a key rotation phase that all online nodes have completed, or aborts the rotation of a node that went
-     * offline. On abort, pairs that had switched return to the main interface and its keys.
+     * Advances a node's key rotation to its next phase, or aborts it. A phase ends when all online nodes have completed
+     * it, and a rotation is aborted when its node goes offline. On abort, pairs that had switched return to the main
+     * interface and its keys.
      *
      * @param from the phase to end; the command is rejected if the rotation is in another phase
      */
@@ -181,7 +186,7 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Adds an audit entry for requests that were rejected before they became commands.
+     * Adds an audit entry for rejected API requests. It covers requests that never reached the Raft log.
      *
      * @param subject what was requested
      * @param count the number of rejections since the last entry; they are aggregated so that an attacker cannot flood
@@ -194,13 +199,16 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Raises the cluster's feature level once every manager supports the new level. This cannot be undone. */
+    /**
+     * Raises the cluster's compatibility version (feature level). Every manager must support the new level. This cannot
+     * be undone.
+     */
     record RaiseLevel(int level) implements InternalCommand {}
 
     /**
-     * Recovers a cluster that has lost its quorum, continuing with a single manager in a new epoch. All other managers
-     * are removed, and any messages from them belong to the old epoch. Only the system actor submits this command, on
-     * the surviving manager's host.
+     * Recovers a cluster that has lost its quorum by removing all managers but one. This starts a new epoch, and any
+     * messages from the removed managers belong to the old one. Only the system actor submits this command, on the
+     * surviving manager's host.
      *
      * @param epoch the current epoch plus one, so that only one of two concurrent recoveries succeeds
      * @param survivor the manager that remains; in a restore, the manager that joins next
@@ -213,8 +221,8 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Replaces the key that encrypts the cluster's secrets, re-encrypting them with the new key. The new key is
-     * distributed to the active managers.
+     * Replaces the key that encrypts the cluster's secrets. All secrets are re-encrypted. The new key is distributed to
+     * the active managers.
      *
      * @param generation the current generation plus one
      * @param secrets all secrets of the state by name, sealed with the new key
@@ -268,7 +276,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Activates the newest signing key once every manager has it, and deletes the old private key. */
+    /** Activates the newest signing key. Submitted once every manager has that key. The old private key is deleted. */
     record UseSigningKey(SigningKeyType key, int generation) implements InternalCommand {
         public UseSigningKey {
             Objects.requireNonNull(key);
@@ -276,8 +284,8 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Enables PSKs with a new cluster secret, or disables them; see {@link PresharedKeyState}. Has no effect if they
-     * are already in the requested state.
+     * Enables or disables WireGuard pre-shared keys (PSKs). Enabling them sets a new cluster secret; see {@link
+     * PresharedKeyState}. Has no effect if they are already in the requested state.
      *
      * @param generation to enable, the current generation plus one; to disable, the current generation
      * @param sealing the generation of the sealing key that encrypts {@code secret}
@@ -338,7 +346,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Routes devices through the gateway of their most recent handshake. */
+    /** Assigns agentless WireGuard clients to a gateway node. It is the gateway of their latest handshake. */
     record MoveDevices(NodeId gateway, List<NodeId> devices) implements InternalCommand {
         public MoveDevices {
             Objects.requireNonNull(gateway);
@@ -347,8 +355,8 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Creates a tenant, an isolated group of the nodes that have a given tag. It atomically switches to the hub
-     * topology and adds an ACL rule that lets those nodes reach each other. Idempotent.
+     * Creates an isolated group of nodes (a tenant). The group consists of the nodes with the given tag. The command
+     * atomically switches to the hub topology and adds an ACL rule that lets those nodes reach each other. Idempotent.
      */
     record AddTenant(String tag) implements InternalCommand {
         public AddTenant {
@@ -356,7 +364,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Sets whether the nodes of a hub-and-spoke cluster avoid a hub and use the other hubs instead. */
+    /** Sets whether a hub is bypassed in a hub-and-spoke cluster. Nodes then use the other hubs instead. */
     record BypassHub(NodeId node, boolean bypassed) implements InternalCommand {
         public BypassHub {
             Objects.requireNonNull(node);

@@ -12,7 +12,7 @@ import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.InternalCommand.JoinNode;
@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** Handles node joins, which atomically use a token, allocate addresses and register the node and its keys. */
+/** Handles node joins. A join atomically uses a token, allocates addresses and registers the node and its keys. */
 final class JoinHandler {
     private JoinHandler() {}
 
@@ -108,10 +108,11 @@ final class JoinHandler {
             }
         }
         if ((command.role() == Role.MGMT) != (command.services() != null)) {
-            String message = "service addresses are required for a manager and not allowed for other nodes";
+            String message = "a manager must specify its API and Raft addresses, and other nodes must omit them";
             return rejected(command.node(), Reason.INVALID, message);
         }
-        CommandHandlerResult levelRejection = FeatureLevelHandler.validate(tx, command.node(), command.services());
+        CommandHandlerResult levelRejection =
+                FeatureLevelUpgradeHandler.validate(tx, command.node(), command.services());
         if (levelRejection != null) {
             return levelRejection;
         }
@@ -128,8 +129,12 @@ final class JoinHandler {
         return null;
     }
 
-    /** Returns a rejection if the ID, name or keys are unavailable or the node limit is reached, otherwise null. */
-    static @Nullable CommandHandlerResult validate(StateTransaction tx, NodeId node, NodeName name, NodeKeys keys) {
+    /**
+     * Checks whether a node may join. Returns a rejection if the ID, name or keys are unavailable or the node limit is
+     * reached, otherwise null.
+     */
+    static @Nullable CommandHandlerResult validate(
+            StateTransaction tx, NodeId node, NodeName name, NodePublicKeys keys) {
         if (tx.nodes().containsKey(node)) {
             return rejected(node, Reason.NODE_EXISTS, "this node is already a member of the cluster");
         }
@@ -191,10 +196,15 @@ final class JoinHandler {
         return null;
     }
 
-    /** Returns the recently freed address of the ephemeral node that a joining node replaces, to keep its traffic. */
+    /**
+     * Returns the previous IP address of a rejoining ephemeral node. The address comes from a removed node with the
+     * same name and token, and can be reused.
+     */
     private static @Nullable Address formerAddress(
             StateTransaction tx, @Nullable NodeName name, @Nullable Token token, boolean v4) {
-        if (token == null || !token.ephemeral() || !FeatureLevelHandler.isAtLeast(tx, FeatureLevels.NODE_LIFECYCLE)) {
+        if (token == null
+                || !token.ephemeral()
+                || !FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.NODE_LIFECYCLE)) {
             return null;
         }
         Optional<Node> predecessor = tx.removedNodes.findNewest(removed -> removed.ephemeral()

@@ -34,8 +34,8 @@ final class KeyRotationHandler {
             return NodeHandler.nodeNotFound(command.node());
         }
         if (node.isDevice()) {
-            String template = "cannot rotate the key of device %s, which is in its configuration file;"
-                    + " remove the device and add it again";
+            String template = "cannot rotate the key of %s: it is an agentless device with a fixed"
+                    + " configuration file; to replace the key, remove the device and add it again";
             return rejected(node.id(), Reason.INVALID, template, node.name());
         }
         if (!node.isActive()) {
@@ -70,7 +70,7 @@ final class KeyRotationHandler {
                 node.keys().withKey(command.plane(), command.key(), PresharedKeyHandler.activeGeneration(tx)),
                 // Only a new main key resets the key age, so an aborted rotation does not. Feature level 1 does not
                 // record this time.
-                command.plane() == InterfaceSlot.MAIN && FeatureLevelHandler.isAtLeast(tx, 2)
+                command.plane() == InterfaceSlot.MAIN && FeatureLevelUpgradeHandler.isAtLeast(tx, 2)
                         ? tx.time
                         : node.keyState().since());
         setPhase(tx, rekeyed, command.plane() == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK);
@@ -99,7 +99,10 @@ final class KeyRotationHandler {
                 node.id(), template, command.from(), next == null ? TemplatedMessage.of(", rotation finished") : "");
     }
 
-    /** Returns the next key rotation phase: null at the end, or the same one if only the rotating node can end it. */
+    /**
+     * Returns the key rotation phase that follows {@code from}, or null after the last.
+     * Returns {@code from} itself if only the rotating node can end that phase.
+     */
     private static @Nullable Phase afterSuccess(Phase from) {
         return switch (from) {
             case MOVE_OUT -> Phase.REKEY_MAIN;
@@ -116,7 +119,7 @@ final class KeyRotationHandler {
         };
     }
 
-    /** Advances key rotations that waited for other rotations. Call it after any change that can unblock them. */
+    /** Resumes the key rotations that other rotations had blocked. Call it after any change that can unblock them. */
     static void resumeWaiting(StateTransaction tx) {
         if (!anyRotation(tx, KeyRotation::usesSpare)) {
             moveAll(tx, Phase.WAITING, Phase.REKEY_SPARE);
@@ -150,9 +153,11 @@ final class KeyRotationHandler {
     private static CommandHandlerResult wrongPhase(Node node, Phase expectedPhase) {
         KeyRotation rotation = node.rotation();
         TemplatedMessage message = rotation == null
-                ? TemplatedMessage.of("node %s is not rotating its keys; expected phase %s", node.name(), expectedPhase)
+                ? TemplatedMessage.of(
+                        "node %s has no key rotation in progress, but the request expected one in phase %s",
+                        node.name(), expectedPhase)
                 : TemplatedMessage.of(
-                        "node %s is in rotation phase %s; cannot end phase %s",
+                        "the key rotation of node %s is in phase %s, but the request expected phase %s",
                         node.name(), rotation.phase(), expectedPhase);
         return rejected(node.id(), Reason.ROTATION_WRONG_PHASE, message);
     }

@@ -6,14 +6,18 @@ import java.util.stream.Collectors;
 import org.pcollections.TreePMap;
 
 /**
- * The wording of the state machine's messages below {@link FeatureLevels#REVISED_MESSAGES}.
+ * The old wording of the state machine's messages. It is used until all managers support the new wording. See {@link
+ * FeatureLevels#REVISED_MESSAGES}.
  *
  * <p><b>This table is a stored format; do not edit it.</b> The text is hashed into the audit chain and stored with
  * outcomes and nodes. A replica that replays an old log, or runs beside an older manager, must reproduce it byte for
  * byte, or its state diverges. A template that is not listed is the same at every level, and is equally frozen.
  */
 final class LegacyMessageTemplates {
-    /** Entries of the form {@code current template <= legacy template}; a backslash continues the line. */
+    /**
+     * The mapping from current message templates to their legacy wording. Each entry has the form {@code current
+     * template <= legacy template}; a backslash continues the line.
+     */
     private static final String TABLE = """
             %s is already routed through node %s <= %s is routed through node %s already
             %s is an address pool of the cluster, not a subnet route; to let %s relay traffic for other nodes, run \
@@ -21,11 +25,8 @@ final class LegacyMessageTemplates {
                 <= %s is the fabric itself; to have %s forward there for others: fabric node hub %s
             %s is not a routable subnet <= %s is not routed between hosts
             %s overlaps the approved subnet route %s <= %s overlaps with %s, which is routed through a node
-            %s overlaps with %s behind %s; approve it with --standby if both lead to the same hosts, otherwise \
-            renumber one site \
-                <= %s overlaps with %s behind %s; if both lead to the same machines, approve it with --same-site, \
-            else renumber one site
-            'internet' cannot be the source of a rule, because the fabric accepts no connections from the internet \
+            'internet' cannot be the source of a rule, because the overlay network accepts no connections from the \
+            internet \
                 <= nothing comes into the fabric from the internet, so no rule opens it from there
             , approval required <= , its nodes wait for approval
             , pending approval <= , waits for approval
@@ -33,29 +34,31 @@ final class LegacyMessageTemplates {
             ; nodes released from quarantine too early: %s <= ; quarantines that had ended too early: %s
             DNS record %s not found; see 'fabric dns list' <= no record is named %s; see 'fabric dns list'
             a cluster can have at most %s gateways <= a cluster has at most %s gateways
-            a device cannot be an exit node, because it runs no agent <= an exit node needs an agent
-            a device that is added with a token cannot specify routes or addresses; ask an operator to add it \
-                <= a token admits a device alone; networks and addresses are an operator's choice
             a device's lifetime must be between 1 second and %s days <= a device expires after 1 second to %s days
-            a gateway must be a hub; run 'fabric node hub %s' <= a gateway has to be a hub: fabric node hub %s
+            a gateway for WireGuard clients must also be a hub (a node that relays traffic); run 'fabric node hub %s' \
+            first \
+                <= a gateway has to be a hub: fabric node hub %s
             a grace period applies only to ephemeral nodes and must be between %s seconds and %s days \
                 <= a grace time is for ephemeral nodes, between %s seconds and %s days
+            a join token does not allow choosing routes or addresses for a device (WireGuard client); omit them, or \
+            ask an operator to add the device \
+                <= a token admits a device alone; networks and addresses are an operator's choice
             a join token is required; create one with 'fabric token create' \
                 <= a node joins with a token: fabric token create
-            a key must be 1 to %s bytes long <= a key has 1 to %s bytes
+            a manager must specify its API and Raft addresses, and other nodes must omit them \
+                <= a manager, and only a manager, says where its services are
             a manager token cannot require approval, because a manager receives the cluster's secrets when it joins; \
             use a single-use token with a short TTL instead \
                 <= a manager has the cluster's secrets once it has joined, so there is no waiting for approval; give \
             its token one use and a short life instead
+            a new CA key must come with a cross-signed certificate and a certificate for the netmap signing key; other \
+            new keys must omit both \
+                <= an authority, and nothing else, comes with two certificates more
             a node can advertise at most %s routes <= a node forwards to at most %s networks
             a policy can have at most %s rules and %s tests; use groups and tags to combine them \
                 <= a policy has at most %s rules and %s tests; say more with each, by groups and tags
             a rule must have a source and a destination; use * for all nodes \
                 <= a rule says from whom and to whom; * is every node
-            a sealed key must be 1 to %s bytes long <= a sealed key has 1 to %s bytes
-            a sealing key rotation must re-encrypt exactly the cluster's current secrets \
-                <= a rotation seals every secret of the cluster again, and no other
-            a secret must be 1 to %s bytes long <= a secret has 1 to %s bytes
             a tag must be 1 to %s printable characters without spaces \
                 <= a tag is 1 to %s printable characters without spaces
             a token must allow 1 to %s uses, or unlimited uses <= a token has 1 to %s uses, or unlimited
@@ -67,12 +70,8 @@ final class LegacyMessageTemplates {
             aborted in phase %s%s <= given up in phase %s%s
             activated <= used
             active router for %s <= carries %s
-            address %s belongs to the gateways and is used in device configuration files \
-                <= address %s is that of the gateways, and stands in the files of devices
             address %s is already reserved for node %s; release it first with 'fabric ipam release %s' \
                 <= address %s is reserved for node %s already; drop that first with 'fabric ipam release %s'
-            address %s is neither reserved nor in cool-down; see 'fabric ipam list' \
-                <= address %s is neither reserved nor at rest; see 'fabric ipam list'
             address %s is not in any address pool; see 'fabric ipam list' \
                 <= address %s lies in no pool of this cluster; see 'fabric ipam list' for the pools
             address %s is reserved for node %s; release it first with 'fabric ipam release %s' \
@@ -87,7 +86,7 @@ final class LegacyMessageTemplates {
                 <= address %s is kept for token %s; revoke the token to free it
             address %s is the network or broadcast address of its pool; choose another \
                 <= address %s is the network's own; choose another
-            address %s was recently released and is in cool-down until %s; choose another \
+            address %s was recently released and cannot be reused until %s; choose another \
                 <= address %s rests until %s since its last node left; choose another
             advertises %s <= offers %s
             after expanding groups, this policy lists %s nodes, tags and subnets, but the limit is %s; use tags for \
@@ -97,11 +96,52 @@ final class LegacyMessageTemplates {
             already disabled <= off already
             already enabled <= on already
             already named %s <= its name was %s already
+            an agentless device (a plain WireGuard client) cannot be an exit node; choose a node that runs the agent \
+                <= an exit node needs an agent
+            an encrypted gateway key or pre-shared key must be 1 to %s bytes long <= a sealed key has 1 to %s bytes
             an operator name must be 1 to %s printable characters without spaces \
                 <= an operator's name is 1 to %s printable characters without spaces
-            cannot advance the cluster from epoch %s to epoch %s <= the cluster is in epoch %s, so the next is not %s
-            cannot rotate the key of device %s, which is in its configuration file; remove the device and add it again \
+            another request changed the WireGuard key of the gateway nodes; retry this request \
+                <= the gateways have another key by now; ask again
+            another request changed the pre-shared keys (now at version %s); retry this request \
+                <= the pre-shared keys are of generation %s by now; ask again
+            another request rotated the sealing key (now at version %s), which encrypts the cluster's secrets; retry \
+            this request \
+                <= the sealing key is of generation %s by now; ask again
+            cannot end the quarantine of node %s: it has not expired yet, or is no longer set to expire at %s \
+                <= node %s is in no quarantine that was to end by %s
+            cannot fail over subnet %s to this node: it is not an approved standby router for that subnet \
+                <= this node does not stand by for %s
+            cannot import this WireGuard server: its key would replace the gateway key that existing devices \
+            (WireGuard clients) use; remove those devices first, or add each new client with 'fabric device add' \
+                <= the devices of this cluster know the gateways by another key than these do; remove them first, or \
+            add these with 'fabric device add'
+            cannot move agentless devices to this node: it is not an active gateway <= this node is no gateway now
+            cannot publish, activate or retire this version of the signing key now (active version %s, oldest %s, \
+            newest %s); see 'fabric key list' \
+                <= key %s is used, %s is the oldest and %s the newest; see 'fabric key list'
+            cannot raise the cluster's feature level: it is already at or above the requested level \
+                <= a cluster's level only grows; it has this one already
+            cannot recover the cluster: its epoch (recovery counter) is %s and must increase by exactly 1, but the \
+            request specifies %s \
+                <= the cluster is in epoch %s, so the next is not %s
+            cannot release address %s: it is neither reserved nor waiting to be reused; see 'fabric ipam list' \
+                <= address %s is neither reserved nor at rest; see 'fabric ipam list'
+            cannot release address %s: it is the gateway address in the configuration files of agentless WireGuard \
+            clients \
+                <= address %s is that of the gateways, and stands in the files of devices
+            cannot rotate the key of %s: it is an agentless device with a fixed configuration file; to replace the \
+            key, remove the device and add it again \
                 <= the key of device %s is in its file; for a new one remove the device and add it again
+            cannot rotate the sealing key: the request must contain a re-encrypted copy of every current cluster \
+            secret, and no other secrets \
+                <= a rotation seals every secret of the cluster again, and no other
+            cannot send the new sealing key to manager %s, which has published no public key to encrypt it with; \
+            upgrade that manager to this version \
+                <= manager %s has told no key for it yet; it does once it runs this version
+            cannot switch to the mesh topology, because nodes of different tenants would see each other; remove the \
+            tenants' rules from the access policy first \
+                <= in a mesh the tenants would see each other; take their rules out of the access policy first
             cluster %s is already initialized; start it with 'fabric server run' \
                 <= this log already holds cluster %s; start it with 'fabric server run'
             epoch %s, removed managers %s: %s <= epoch %s, dropped %s: %s
@@ -115,32 +155,29 @@ final class LegacyMessageTemplates {
                 <= a domain is written as fabric.internal, in at most 128 characters
             invalid group name '%s': use a-z, 0-9, _ and -, and start with a letter \
                 <= '%s' is no name of a group; use a-z 0-9 _ and -, and begin with a letter
-            manager %s has not published a key for receiving the sealing key; upgrade it to this version \
-                <= manager %s has told no key for it yet; it does once it runs this version
-            manager %s renews its own certificate; start it with 'fabric server run' \
-                <= manager %s issues its own certificate; start it: fabric server run
             name %s, role %s <= name %s, access %s
             new key for interface %s: %s <= new key on plane %s: %s
             no node named %s exists; see 'fabric node list' <= no node is named %s; see 'fabric node list'
             no policy: all traffic is allowed <= none: all is open
-            node %s already uses port %s for the mesh; choose a gateway with a different --wireguard-port, or a \
-            different port for devices \
+            node %s cannot be a gateway for WireGuard clients on port %s, which it uses for tunnels to other nodes; \
+            choose another gateway port, or a node with a different --wireguard-port \
                 <= %s uses port %s for the mesh; take a gateway that has another --wireguard-port, or give devices \
             another port
             node %s cannot be a hub because it advertises no endpoint \
                 <= node %s offers no address at which others reach it; a hub needs one
             node %s does not advertise %s; it advertises %s <= node %s does not offer %s; it offers %s
-            node %s has no quarantine that expired at %s <= node %s is in no quarantine that was to end by %s
+            node %s has no key rotation in progress, but the request expected one in phase %s \
+                <= node %s is not rotating its keys, not in %s
             node %s has not offered to be a hub; run 'fabric peer advertise-routes hub' on that node \
                 <= node %s does not offer to forward for others; who runs that machine says 'fabric peer offer hub' \
             there
+            node %s is a manager and renews its own certificate; run 'fabric server run' on that node instead \
+                <= manager %s issues its own certificate; start it: fabric server run
             node %s is already quarantined: %s <= node %s is quarantined already: %s
             node %s is already rotating its keys <= node %s is rotating its keys already
-            node %s is in rotation phase %s; cannot end phase %s <= node %s is in phase %s, not in %s
             node %s is not an active manager; run the recovery on an active manager \
                 <= node %s is no active manager; recover on one that is
             node %s is not pending approval <= node %s does not wait for approval
-            node %s is not rotating its keys; expected phase %s <= node %s is not rotating its keys, not in %s
             node %s is pending approval and cannot be quarantined; remove it instead \
                 <= node %s waits for approval and is in no configuration; to be rid of it, remove it
             node %s is pending approval, not quarantined; use 'fabric node approve' \
@@ -161,6 +198,7 @@ final class LegacyMessageTemplates {
             operator %s already exists; choose another name, or revoke that operator first \
                 <= there is an operator %s; choose another name, or revoke that one first
             operator %s not found; see 'fabric operator list' <= no operator %s; see 'fabric operator list'
+            other nodes can relay traffic through this hub again <= spokes may use it again
             pending approval <= waits for approval
             permission denied: this credential is not allowed to perform this operation \
                 <= this credential may not do that; use one that may
@@ -169,17 +207,21 @@ final class LegacyMessageTemplates {
             rejected %s times: %s <= refused %s times: %s
             removed by cluster recovery: %s <= the cluster was recovered without it: %s
             renewed <= let in again
-            retired, and revoked %s tokens that depend on it <= retired, with %s tokens that rely on it
+            retired the old key and revoked %s join tokens that depend on it <= retired, with %s tokens that rely on it
             rotation started <= rotation began
-            service addresses are required for a manager and not allowed for other nodes \
-                <= a manager, and only a manager, says where its services are
+            route %s overlaps with route %s of node %s; if both lead to the same hosts, approve the new route with \
+            --standby; otherwise renumber one of the subnets \
+                <= %s overlaps with %s behind %s; if both lead to the same machines, approve it with --same-site, else \
+            renumber one site
             skipped the cool-down until %s <= it would have rested until %s
-            spokes can use the hub again <= spokes may use it again
             tags changed from %s to %s <= tags %s became %s
             the CA and the netmap signing key cannot be rotated at the same time; see 'fabric key list' \
                 <= the authority certifies the key for configurations: while one of the two is rotated the other is \
             not; see 'fabric key list'
-            the cluster has no gateway; set one with 'fabric device gateways NODE' \
+            the agent on this hub is not responding, so nodes relay their traffic through other hubs \
+                <= its agent is silent, so spokes use other hubs
+            the cluster has no gateway node for WireGuard clients to connect to; set one with 'fabric device gateways \
+            NODE' \
                 <= this cluster has no gateway; name one: fabric device gateways NODE
             the cluster has reached its limit of %s DNS records <= the cluster has %s records, its limit
             the cluster has reached its limit of %s address pools <= the cluster has %s address pools, its limit
@@ -195,28 +237,19 @@ final class LegacyMessageTemplates {
                 <= the cluster has %s reserved addresses, its limit
             the cluster has reached its limit of %s tokens; revoke unused tokens first \
                 <= the cluster has %s tokens that can still admit nodes; revoke some first
-            the cluster is already at this feature level or a higher one \
-                <= a cluster's level only grows; it has this one already
             the cluster is at feature level %s, but this manager supports only up to level %s; install a newer version \
                 <= the cluster is at level %s, and this manager's software knows no level above %s; install a newer \
             version
             the cluster is handling too many requests; retry in a minute \
                 <= the cluster has too many requests to remember their answers; ask again in a minute
-            the cross-signed and netmap signing certificates are required for a CA and not allowed for other keys \
-                <= an authority, and nothing else, comes with two certificates more
-            the existing devices use a different gateway key than the imported ones; remove them first, or add the \
-            new devices with 'fabric device add' \
-                <= the devices of this cluster know the gateways by another key than these do; remove them first, or \
-            add these with 'fabric device add'
-            the gateway key was changed concurrently; retry the request \
-                <= the gateways have another key by now; ask again
+            the encrypted secret for deriving pre-shared keys must be 1 to %s bytes long <= a secret has 1 to %s bytes
             the hub topology requires a hub; make a reachable node a hub with 'fabric node hub' \
                 <= no node could be a hub: one that the others can reach has to be told so, with 'fabric node hub'
-            the hub's agent is unresponsive, so spokes use other hubs <= its agent is silent, so spokes use other hubs
+            the key rotation of node %s is in phase %s, but the request expected phase %s \
+                <= node %s is in phase %s, not in %s
+            the key that encrypts the cluster's secrets was just rotated; retry the request \
+                <= the sealing key was rotated in the meantime; ask again
             the list of routes contains a duplicate <= a network is named twice
-            the mesh topology would make tenants visible to each other; remove their rules from the access policy \
-            first \
-                <= in a mesh the tenants would see each other; take their rules out of the access policy first
             the name %s has the format of a node ID; choose another \
                 <= the name %s reads like a node's id; choose another
             the name %s is reserved; choose another <= the name %s is the fabric's own; choose another
@@ -224,20 +257,13 @@ final class LegacyMessageTemplates {
                 <= the name %s is a record of the cluster's; drop that first with 'fabric dns remove %s'
             the netmap signing key was rotated concurrently; retry the request \
                 <= the key for configurations was rotated in the meantime; ask again
-            the node is not a standby router for %s <= this node does not stand by for %s
-            the node is not an active gateway <= this node is no gateway now
-            the pre-shared keys were changed concurrently and are at generation %s; retry the request \
-                <= the pre-shared keys are of generation %s by now; ask again
+            the public and private parts of a signing key must each be 1 to %s bytes long <= a key has 1 to %s bytes
             the quarantine duration must be between 1 second and %s days \
                 <= a quarantine that ends by itself lasts between 1 second and %s days
             the reason must be at most %s characters long <= a reason has at most %s characters
             the rotation from key %s is still in progress; see 'fabric key list', and finish it with 'fabric key \
             retire %s' \
                 <= the rotation from key %s is not over; see 'fabric key list', and end it with 'fabric key retire %s'
-            the sealing key was rotated concurrently and is at generation %s; retry the request \
-                <= the sealing key is of generation %s by now; ask again
-            the sealing key was rotated concurrently; retry the request \
-                <= the sealing key was rotated in the meantime; ask again
             the set of managers changed during the rotation; retry the request \
                 <= the managers are others by now than the key is for; ask again
             the tenant already exists <= it has its rule already
@@ -252,18 +278,18 @@ final class LegacyMessageTemplates {
             this node is already a member of the cluster <= this node is a member already
             this operator ID already exists; generate a new credential \
                 <= this operator id exists; make another credential
-            this public key belongs to the gateways; specify the device's own key \
+            this public key is already used by the gateway nodes; specify the public key of the WireGuard client that \
+            you are adding \
                 <= this is the key of the gateways; give that of the device
             this request ID was already used for a different request; use a new ID \
                 <= this request id was used for another request; use a new one for a new request
-            this request requires feature level %s, but the cluster is at level %s; the leader is about to raise it, \
-            so retry shortly \
+            this request requires feature level (cluster protocol version) %s, but the cluster is at %s; upgrade the \
+            software on these managers: %s \
+                <= this needs cluster level %s, and the cluster is at level %s; upgrade the managers %s
+            this request requires feature level (cluster protocol version) %s, but the cluster is still at %s; retry \
+            shortly, once the leader has raised the level \
                 <= this needs cluster level %s, and the cluster is at level %s; the leader raises it in a moment, ask \
             again
-            this request requires feature level %s, but the cluster is at level %s; upgrade the managers %s \
-                <= this needs cluster level %s, and the cluster is at level %s; upgrade the managers %s
-            this step does not apply to that key generation (active %s, oldest %s, newest %s); see 'fabric key list' \
-                <= key %s is used, %s is the oldest and %s the newest; see 'fabric key list'
             this token ID already exists; create a new token <= this token id exists; ask for a new one
             token %s has reached its usage limit of %s%s <= token %s has no uses left of %s%s
             token %s is for role %s, not %s%s <= token %s admits a node of role %s, not %s%s
@@ -274,7 +300,7 @@ final class LegacyMessageTemplates {
             took over %s devices <= takes over %s devices
             """;
 
-    /** The legacy templates by current template. */
+    /** Maps each current message template to its legacy wording. */
     static final Map<String, String> TEMPLATES = TreePMap.from(TABLE.lines()
             .map(line -> line.split(" +<= ", 2))
             .collect(Collectors.toMap(entry -> entry[0], entry -> entry[1])));

@@ -21,7 +21,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Handles the commands that update, remove, renew, rename or tag an existing node. */
+/** Handles the commands that change an existing node. They update, remove, renew, rename or tag it. */
 final class NodeHandler {
     private NodeHandler() {}
 
@@ -35,10 +35,10 @@ final class NodeHandler {
             return nodeNotFound(command.node());
         }
         if (node.isManager() != (command.services() != null)) {
-            String message = "service addresses are required for a manager and not allowed for other nodes";
+            String message = "a manager must specify its API and Raft addresses, and other nodes must omit them";
             return rejected(node.id(), Reason.INVALID, message);
         }
-        CommandHandlerResult levelRejection = FeatureLevelHandler.validate(tx, node.id(), command.services());
+        CommandHandlerResult levelRejection = FeatureLevelUpgradeHandler.validate(tx, node.id(), command.services());
         if (levelRejection != null) {
             return levelRejection;
         }
@@ -66,14 +66,17 @@ final class NodeHandler {
         return accepted(node.id(), "name %s: %s", node.name(), command.reason());
     }
 
-    /** Allows a node to renew a long-expired certificate, by resetting the start time of its status. */
+    /**
+     * Allows a node to renew its long-expired certificate. This also sets the timestamp of the node's status to now.
+     */
     static CommandHandlerResult renew(StateTransaction tx, RenewNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return nodeNotFound(command.node());
         }
         if (node.isManager()) {
-            String template = "manager %s renews its own certificate; start it with 'fabric server run'";
+            String template = "node %s is a manager and renews its own certificate; run"
+                    + " 'fabric server run' on that node instead";
             return rejected(node.id(), Reason.INVALID, template, node.name());
         }
         if (!node.isActive()) {
@@ -123,7 +126,8 @@ final class NodeHandler {
         if (NodeId.isValid(name.text()) && !name.text().equals(node.text())) {
             return rejected(node, Reason.INVALID, "the name %s has the format of a node ID; choose another", name);
         }
-        if (name.equals(GatewaySettings.RESERVED_NAME) && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
+        if (name.equals(GatewaySettings.RESERVED_NAME)
+                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.SITES)) {
             return rejected(node, Reason.NAME_TAKEN, "the name %s is reserved; choose another", name);
         }
         if (DnsHandler.hasRecord(tx, name)) {

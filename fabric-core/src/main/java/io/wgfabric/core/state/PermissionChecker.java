@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class PermissionChecker {
 
     /**
-     * The target of a command and the kinds of caller that are allowed to submit the command.
+     * Describes which callers may submit a command. Also names the command's target.
      *
      * @param access the minimum access level of an operator; managers have {@link AccessLevel#OPERATOR}
      * @param managers whether managers are allowed regardless of {@code access}
@@ -80,10 +80,10 @@ final class PermissionChecker {
 
     static CommandHandlerResult check(StateTransaction tx, Actor actor, Command command) {
         PermissionRequirement baseRequirement = CommandRegistry.requirement(command);
-        boolean admitsManager =
-                FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION) && admitsManager(tx, command);
+        boolean admitsManager = FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
+                && admitsManager(tx, command);
         boolean allowsManagers = command instanceof Command.CreateOperator
-                && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.NODE_LIFECYCLE);
+                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.NODE_LIFECYCLE);
         PermissionRequirement requirement = admitsManager
                 ? baseRequirement.requiringAdmin()
                 : allowsManagers ? baseRequirement.allowingManagers() : baseRequirement;
@@ -93,7 +93,8 @@ final class PermissionChecker {
                     requirement.subject(), Reason.NOT_BOOTSTRAPPED, "there is no cluster yet: fabric server init");
         }
         if (isAllowed(tx, actor, requirement)) {
-            CommandHandlerResult levelRejection = FeatureLevelHandler.validate(tx, requirement.subject(), command);
+            CommandHandlerResult levelRejection =
+                    FeatureLevelUpgradeHandler.validate(tx, requirement.subject(), command);
             return levelRejection == null ? accepted(requirement.subject(), "") : levelRejection;
         }
         String message = admitsManager

@@ -9,7 +9,7 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.PresharedKeyState;
 import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
 import java.util.TreeSet;
@@ -42,17 +42,20 @@ public final class PresharedKeyHandler {
         }
         int expectedGeneration = enable ? current.generation() + 1 : current.generation();
         if (command.generation() != expectedGeneration) {
-            String template =
-                    "the pre-shared keys were changed concurrently and are at generation %s; retry the request";
+            String template = "another request changed the pre-shared keys (now at version %s); retry this request";
             return rejected(subject, Reason.SEALING_OUTDATED, template, current.generation());
         }
         if (secret != null) {
             if (command.sealing() != tx.sealing.generation()) {
-                String message = "the sealing key was rotated concurrently; retry the request";
+                String message = "the key that encrypts the cluster's secrets was just rotated; retry the request";
                 return rejected(subject, Reason.SEALING_OUTDATED, message);
             }
             if (secret.length() == 0 || secret.length() > MAX_BYTES) {
-                return rejected(subject, Reason.INVALID, "a secret must be 1 to %s bytes long", MAX_BYTES);
+                return rejected(
+                        subject,
+                        Reason.INVALID,
+                        "the encrypted secret for deriving pre-shared keys must be 1 to %s bytes long",
+                        MAX_BYTES);
             }
             tx.secrets = tx.secrets.plus(secretName(expectedGeneration), secret);
         }
@@ -63,12 +66,12 @@ public final class PresharedKeyHandler {
         return accepted(subject, enable ? "on, generation %s" : "off", expectedGeneration);
     }
 
-    /** Returns a joining node's keys, set to use the current version of the cluster's PSK secret. */
-    static NodeKeys withActiveGeneration(StateTransaction tx, NodeKeys keys) {
+    /** Returns a copy of a joining node's keys that refers to the cluster's current PSK secret. */
+    static NodePublicKeys withActiveGeneration(StateTransaction tx, NodePublicKeys keys) {
         return keys.withGeneration(activeGeneration(tx));
     }
 
-    /** Returns the version (generation) of the PSK secret for new WireGuard keys, or 0 if PSKs are disabled. */
+    /** Returns the version of the PSK secret that new WireGuard keys use. Returns 0 if PSKs are disabled. */
     static int activeGeneration(StateTransaction tx) {
         return tx.cluster == null ? 0 : tx.cluster.presharedKeys().activeGeneration();
     }

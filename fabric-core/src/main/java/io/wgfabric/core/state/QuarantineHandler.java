@@ -66,8 +66,8 @@ final class QuarantineHandler {
     }
 
     /**
-     * Indefinitely quarantines all nodes that joined with a token, and returns the text for the audit log. Scans all
-     * nodes only if this aborts a key rotation.
+     * Quarantines all nodes that joined with the given token. The quarantine does not expire. Returns the text for the
+     * audit log. Scans all nodes only if this aborts a key rotation.
      */
     static TemplatedMessage quarantineJoinedNodes(StateTransaction tx, Token token) {
         String reason = "its token " + token.id() + " was revoked";
@@ -122,14 +122,18 @@ final class QuarantineHandler {
         if (!node.isQuarantined()
                 || !command.until().equals(node.status().until())
                 || tx.time.isBefore(command.until())) {
-            String template = "node %s has no quarantine that expired at %s";
+            String template = "cannot end the quarantine of node %s: it has not expired"
+                    + " yet, or is no longer set to expire at %s";
             return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name(), command.until());
         }
         activate(tx, node, tx.render(EXPIRED_CAUSE));
         return accepted(node.id(), "quarantined for: %s", node.status().cause());
     }
 
-    /** Returns whether the node's status records an expired quarantine, in the wording of any feature level. */
+    /**
+     * Returns whether the node's status was caused by the expiry of its quarantine. Recognizes both the current and the
+     * legacy wording of the cause.
+     */
     static boolean hasExpiredCause(Node node) {
         String cause = node.status().cause();
         return cause.equals(EXPIRED_CAUSE.toString()) || cause.equals(LegacyMessageTemplates.render(EXPIRED_CAUSE));

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /** Handles the commands for mesh settings, hubs and subnet routes. */
 final class RoutingHandler {
     /**
-     * The prefixes that cannot be advertised: "this host" and loopback (RFC 1122 section 3.2.1.3), link-local (RFC
-     * 3927, RFC 4291 section 2.4) and multicast.
+     * The prefixes that cannot be advertised as subnet routes. They are "this host" and loopback (RFC 1122 section
+     * 3.2.1.3), link-local (RFC 3927, RFC 4291 section 2.4) and multicast.
      */
     private static final List<Prefix> NON_ROUTABLE_PREFIXES = List.of(
             Prefix.parse("0.0.0.0/8"),
@@ -48,10 +48,10 @@ final class RoutingHandler {
             return rejected("mesh", Reason.INVALID, message);
         }
         if (!hubTopology
-                && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.TENANTS)
+                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.TENANTS)
                 && TenantHandler.hasAnyTenant(cluster)) {
-            String message = "the mesh topology would make tenants visible to each other;"
-                    + " remove their rules from the access policy first";
+            String message = "cannot switch to the mesh topology, because nodes of different tenants would see"
+                    + " each other; remove the tenants' rules from the access policy first";
             return rejected("mesh", Reason.INVALID, message);
         }
         tx.cluster = cluster.withMeshSettings(command.policy());
@@ -75,7 +75,7 @@ final class RoutingHandler {
             return rejected(node.id(), Reason.INVALID, template, node.name());
         }
         if (command.hub()
-                && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
+                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
                 && !consentsToHubRole(tx, node, node.routing())) {
             String template =
                     "node %s has not offered to be a hub; run 'fabric peer advertise-routes hub' on that node";
@@ -95,8 +95,8 @@ final class RoutingHandler {
         }
         tx.updateNode(node.withRouting(node.routing().withBypassed(command.bypassed())));
         String message = command.bypassed()
-                ? "the hub's agent is unresponsive, so spokes use other hubs"
-                : "spokes can use the hub again";
+                ? "the agent on this hub is not responding, so nodes relay their traffic through other hubs"
+                : "other nodes can relay traffic through this hub again";
         return accepted(node.id(), message);
     }
 
@@ -105,7 +105,10 @@ final class RoutingHandler {
         return rejected(node.id(), Reason.INVALID, template, node.name());
     }
 
-    /** Returns whether a node has agreed to be a hub, by advertising an address pool or by being a manager. */
+    /**
+     * Returns whether a node agrees to act as a hub. Managers always do. Other nodes agree by advertising a route to an
+     * address pool.
+     */
     private static boolean consentsToHubRole(StateTransaction tx, Node node, NodeRouting routing) {
         return node.isManager()
                 || pools(tx).stream().anyMatch(pool -> routing.offered().contains(pool));
@@ -153,7 +156,7 @@ final class RoutingHandler {
             return TemplatedMessage.of("the list of routes contains a duplicate");
         }
         List<Prefix> pools = pools(tx);
-        boolean poolAdvertisementAllowed = FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION);
+        boolean poolAdvertisementAllowed = FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION);
         for (Prefix network : networks) {
             if (network.length() == 0 || (poolAdvertisementAllowed && pools.contains(network))) {
                 // A default route (exit node) yields to more specific routes, so it may overlap pools. Advertising a
@@ -185,7 +188,8 @@ final class RoutingHandler {
         if (node.isDevice()) {
             // A device cannot advertise routes, so the operator's approval also advertises them.
             TemplatedMessage error = command.networks().stream().anyMatch(network -> network.length() == 0)
-                    ? TemplatedMessage.of("a device cannot be an exit node, because it runs no agent")
+                    ? TemplatedMessage.of("an agentless device (a plain WireGuard client) cannot be an"
+                            + " exit node; choose a node that runs the agent")
                     : validateRoutes(tx, command.networks());
             if (error != null) {
                 return rejected(node.id(), Reason.INVALID, error);
@@ -194,7 +198,7 @@ final class RoutingHandler {
         }
         List<Prefix> standby = new ArrayList<>();
         for (Prefix network : command.networks()) {
-            if (FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
+            if (FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
                     && pools(tx).contains(network)) {
                 String template = "%s is an address pool of the cluster, not a subnet route;"
                         + " to let %s relay traffic for other nodes, run 'fabric node hub %s'";
@@ -237,7 +241,7 @@ final class RoutingHandler {
 
     private static @Nullable TemplatedMessage checkOverlap(StateTransaction tx, Prefix network, Node other) {
         List<Prefix> approved = other.routing().approved();
-        if (!FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
+        if (!FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.SITES)) {
             return approved.contains(network)
                     ? TemplatedMessage.of("%s is already routed through node %s", network, other.id())
                     : null;
@@ -246,16 +250,15 @@ final class RoutingHandler {
                 .filter(route -> route.length() > 0 && route.overlaps(network))
                 .findFirst()
                 .map(route -> TemplatedMessage.of(
-                        "%s overlaps with %s behind %s;"
-                                + " approve it with --standby if both lead to the same hosts, otherwise renumber"
-                                + " one site",
+                        "route %s overlaps with route %s of node %s; if both lead to the same hosts, approve"
+                                + " the new route with --standby; otherwise renumber one of the subnets",
                         network, route, other.name()))
                 .orElse(null);
     }
 
     /**
-     * Fails over the active routes of a departing router to its standbys in the same transaction. A subnet that is
-     * missing from the netmap is not routed into the fabric, so its packets would leave unencrypted.
+     * Moves a departing router's active subnet routes to standby routers. This happens in the same transaction. A
+     * subnet that is missing from the netmap is not routed into the fabric, so its packets would leave unencrypted.
      */
     static void failOverRoutes(StateTransaction tx, Node departing) {
         for (Prefix network : departing.routing().activeRoutes()) {
@@ -276,7 +279,11 @@ final class RoutingHandler {
                 || network.length() == 0
                 || !node.routing().approved().contains(network)) {
             return rejected(
-                    command.node(), Reason.NODE_WRONG_STATE, "the node is not a standby router for %s", network);
+                    command.node(),
+                    Reason.NODE_WRONG_STATE,
+                    "cannot fail over subnet %s to this node: it is not an approved standby "
+                            + "router for that subnet",
+                    network);
         }
         for (Node router : tx.nodes().values()) {
             if (router.routing().approved().contains(network)) {

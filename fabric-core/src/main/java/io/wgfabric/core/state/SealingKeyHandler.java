@@ -28,13 +28,15 @@ final class SealingKeyHandler {
         String subject = "generation " + command.generation();
         int nextGeneration = tx.sealing.generation() + 1;
         if (command.generation() != nextGeneration) {
-            String template = "the sealing key was rotated concurrently and is at generation %s; retry the request";
+            String template = "another request rotated the sealing key (now at version %s), which"
+                    + " encrypts the cluster's secrets; retry this request";
             return rejected(subject, Reason.SEALING_OUTDATED, template, tx.sealing.generation());
         }
         if (!command.secrets().keySet().equals(tx.secrets.keySet())
                 || !haveValidLengths(command.secrets().values())
                 || !haveValidLengths(command.wrapped().values())) {
-            String message = "a sealing key rotation must re-encrypt exactly the cluster's current secrets";
+            String message = "cannot rotate the sealing key: the request must contain a re-encrypted"
+                    + " copy of every current cluster secret, and no other secrets";
             return rejected(subject, Reason.INVALID, message);
         }
         TreeMap<NodeId, Node> managers = new TreeMap<>();
@@ -45,8 +47,8 @@ final class SealingKeyHandler {
         }
         for (Node manager : managers.values()) {
             if (manager.services() == null || manager.services().key() == null) {
-                String template =
-                        "manager %s has not published a key for receiving the sealing key; upgrade it to this version";
+                String template = "cannot send the new sealing key to manager %s, which has published no public"
+                        + " key to encrypt it with; upgrade that manager to this version";
                 return rejected(subject, Reason.SEALING_OUTDATED, template, manager.name());
             }
         }

@@ -29,12 +29,18 @@ public final class SigningKeyHandler {
         return key.text() + "-key" + (generation == 1 ? "" : "-" + generation);
     }
 
-    /** Returns the name under which a new CA's cross-signed certificate is stored until the previous CA is retired. */
+    /**
+     * Returns the name under which a new CA's cross-signed certificate is stored. The certificate is kept until the old
+     * CA is retired.
+     */
     public static String crossCertificateName(int generation) {
         return "authority-cross-" + generation;
     }
 
-    /** Returns the storage name of the netmap signer certificate that a new, not yet active CA has issued. */
+    /**
+     * Returns the storage name of a netmap signing certificate. A CA rotation stores the certificate from the new CA
+     * under this name.
+     */
     private static String signerCertificateName(int generation) {
         return "authority-signer-" + generation;
     }
@@ -66,10 +72,16 @@ public final class SigningKeyHandler {
         }
         if (command.sealing() != tx.sealing.generation()) {
             return rejected(
-                    subject, Reason.SEALING_OUTDATED, "the sealing key was rotated concurrently; retry the request");
+                    subject,
+                    Reason.SEALING_OUTDATED,
+                    "the key that encrypts the cluster's secrets was just rotated; retry the request");
         }
         if (!hasValidLength(command.secret()) || !hasValidLength(command.publicKey())) {
-            return rejected(subject, Reason.INVALID, "a key must be 1 to %s bytes long", MAX_BYTES);
+            return rejected(
+                    subject,
+                    Reason.INVALID,
+                    "the public and private parts of a signing key must each be 1 to %s bytes long",
+                    MAX_BYTES);
         }
         boolean isCa = command.key() == SigningKeyType.AUTHORITY;
         Bytes cross = command.cross();
@@ -77,9 +89,8 @@ public final class SigningKeyHandler {
         if (isCa
                 ? !hasValidLength(cross) || !hasValidLength(signer)
                 : cross != null || signer != null || command.signerOf() != 0) {
-            String message =
-                    "the cross-signed and netmap signing certificates are required for a CA and not allowed for"
-                            + " other keys";
+            String message = "a new CA key must come with a cross-signed certificate and a certificate"
+                    + " for the netmap signing key; other new keys must omit both";
             return rejected(subject, Reason.INVALID, message);
         }
         int signerGeneration = generationsOf(tx, SigningKeyType.CONFIG).used();
@@ -132,11 +143,12 @@ public final class SigningKeyHandler {
         int revokedCount =
                 command.key() == SigningKeyType.CONFIG ? 0 : TokenHandler.revokeCreatedUpTo(tx, generations.since());
         TemplatedMessage detail = TemplatedMessage.of(
-                revokedCount == 0 ? "retired" : "retired, and revoked %s tokens that depend on it", revokedCount);
+                revokedCount == 0 ? "retired" : "retired the old key and revoked %s join tokens that depend on it",
+                revokedCount);
         return updateGenerations(tx, command.key(), generations.withOldRetired(tx.time), subject, detail);
     }
 
-    /** Makes the new CA's certificate the cluster's CA certificate when the old CA is retired. */
+    /** Installs the new CA certificate in the cluster state. Called when the old CA is retired. */
     private static void replaceCa(StateTransaction tx, int generation) {
         String name = keyName(SigningKeyType.AUTHORITY, generation);
         tx.cluster = tx.requireCluster().withCaCertificate(requirePublicKey(tx, name));
@@ -174,8 +186,8 @@ public final class SigningKeyHandler {
         return rejected(
                 subject,
                 Reason.SIGNING_KEY_OUTDATED,
-                "this step does not apply to that key generation (active %s, oldest %s, newest %s);"
-                        + " see 'fabric key list'",
+                "cannot publish, activate or retire this version of the signing key now "
+                        + "(active version %s, oldest %s, newest %s); see 'fabric key list'",
                 generations.used(),
                 generations.oldest(),
                 generations.newest());

@@ -31,7 +31,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
@@ -95,12 +94,17 @@ final class StateTransaction {
                 routineAudit);
     }
 
-    /** Returns the cluster. Only the bootstrap command passes the permission check before there is one. */
+    /** Returns the cluster-wide settings. Only the bootstrap command passes the permission check before they exist. */
     Cluster requireCluster() {
-        return Objects.requireNonNull(cluster, "cluster is not bootstrapped");
+        if (cluster == null) {
+            throw new IllegalStateException("cluster is not bootstrapped");
+        }
+        return cluster;
     }
 
-    /** Formats the reason for a node's status or removal, in the wording that applied before this command. */
+    /**
+     * Formats the reason for a node's status change or removal. Uses the legacy wording if the cluster still needs it.
+     */
     String render(TemplatedMessage cause) {
         return FabricStateMachine.render(initialState, cause);
     }
@@ -150,7 +154,7 @@ final class StateTransaction {
         events.add(new Event.NodeLeft(node.id()));
     }
 
-    /** Returns the nodes that joined with a token as a persistent set, which a decoded snapshot does not use. */
+    /** Returns the nodes that joined with a token, as a persistent set. */
     static TreePSet<NodeId> joinedNodes(Token token) {
         return token.nodes() instanceof TreePSet<NodeId> persistent ? persistent : TreePSet.from(token.nodes());
     }

@@ -23,7 +23,7 @@ public final class TenantHandler {
 
     private TenantHandler() {}
 
-    /** Returns whether the nodes with the given tag already form a tenant. */
+    /** Returns whether a tenant exists for this tag. A tenant is a group of nodes isolated from other tenants. */
     public static boolean hasTenant(Cluster cluster, String tag) {
         return cluster.meshSettings().topology() == Topology.HUB
                 && rules(cluster).contains(tenantRule(tag));

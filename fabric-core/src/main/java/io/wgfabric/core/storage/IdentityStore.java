@@ -43,16 +43,16 @@ public final class IdentityStore {
             int sparePort,
             @Nullable String advertise) {}
 
-    private final NodeDirectory directory;
+    private final NodeDataDirectory directory;
     private final CachedFile<X509Certificate> certificate =
             new CachedFile<>(NodeFile.TLS_CERTIFICATE, bytes -> Certificates.decode(Bytes.of(bytes)));
     private final CachedFile<TrustBundle> trustBundle = new CachedFile<>(NodeFile.TRUST_BUNDLE, this::parseTrustBundle);
 
     public IdentityStore(Path directory) {
-        this.directory = new NodeDirectory(directory);
+        this.directory = new NodeDataDirectory(directory);
     }
 
-    public NodeDirectory directory() {
+    public NodeDataDirectory directory() {
         return directory;
     }
 
@@ -67,8 +67,8 @@ public final class IdentityStore {
             boolean manager = Files.exists(path.resolve("settings.json"));
             throw new IOException(
                     manager
-                            ? path + " is a manager's data directory; its node directory is " + path.resolve("node")
-                                    + ", which you can manage with 'fabric node'"
+                            ? path + " belongs to a manager, not a peer; manage it with 'fabric node'"
+                                    + " (the manager's built-in agent keeps its data in " + path.resolve("node") + ")"
                             : "no joined node found in " + path
                                     + "; join a cluster first, or specify the data directory with --data");
         }
@@ -104,7 +104,7 @@ public final class IdentityStore {
         }
     }
 
-    /** Returns the trust bundle without a checked exception, for use during a TLS handshake. */
+    /** Returns the trusted CA certificates. Throws only unchecked exceptions, for use during a TLS handshake. */
     public TrustBundle trustedCas() {
         try {
             return trustBundle();
@@ -117,7 +117,7 @@ public final class IdentityStore {
         directory.write(NodeFile.TRUST_BUNDLE, trustBundle.entries().toArray(CaCertificate[]::new));
     }
 
-    /** Replaces the trust bundle if the given one is from a later CA rotation step than the stored one. */
+    /** Replaces the stored trust bundle (the trusted CA certificates) if the given one is newer. */
     public synchronized void saveTrustBundleIfNewer(TrustBundle candidate) throws IOException {
         if (candidate.isNewerThan(trustBundle())) {
             saveTrustBundle(candidate);

@@ -3,7 +3,7 @@ package io.wgfabric.core.storage;
 import java.nio.file.Path;
 
 /**
- * The files in a {@link NodeDirectory}, in the order in which they are deleted. Those that mark the node as joined or
+ * The files in a {@link NodeDataDirectory}, in the order in which they are deleted. Those that mark the node as joined or
  * joining come first, because without them the others are ignored.
  */
 public enum NodeFile {

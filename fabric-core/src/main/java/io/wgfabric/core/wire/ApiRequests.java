@@ -49,7 +49,7 @@ public final class ApiRequests {
     }
 
     /**
-     * The body of {@code PUT /v1/mesh}, which replaces both settings.
+     * The body of {@code PUT /v1/mesh}. The request replaces both the topology and the key rotation interval.
      *
      * @param topology {@code mesh} or {@code hub}
      * @param rotateEverySeconds the key rotation interval; null disables automatic rotation
@@ -60,7 +60,10 @@ public final class ApiRequests {
     /** The body of {@code PUT /v1/mesh/preshared-keys}. */
     public record SetPresharedKeysRequest(boolean on) {}
 
-    /** The body of {@code POST /v1/nodes/ID/keys}: a WireGuard interface's new public key during a key rotation. */
+    /**
+     * A request to publish a node's new WireGuard public key. It is the body of {@code POST /v1/nodes/ID/keys}, sent
+     * for one interface during a key rotation.
+     */
     public record PublishKeyRequest(InterfaceSlot plane, PublicKey key) {
         public PublishKeyRequest {
             Objects.requireNonNull(plane);
@@ -96,7 +99,10 @@ public final class ApiRequests {
         }
     }
 
-    /** The body of {@code PUT /v1/nodes/ID/routes} and {@code /offered-routes}; it replaces all subnet routes. */
+    /**
+     * A request to replace all subnet routes of a node. It is the body of {@code PUT /v1/nodes/ID/routes} and {@code
+     * /offered-routes}.
+     */
     public record SetRoutesRequest(List<Prefix> networks) {
         public SetRoutesRequest {
             networks = List.copyOf(networks);
@@ -115,7 +121,9 @@ public final class ApiRequests {
             @Nullable String name,
             @Nullable String access,
             @Nullable Bytes secretHash) {
-        /** Converts this request. Throws {@link IllegalArgumentException} if a field is missing or invalid. */
+        /**
+         * Returns the API credential to store. Throws {@link IllegalArgumentException} for a missing or invalid field.
+         */
         public Operator operator() {
             if (id == null || name == null || access == null || secretHash == null) {
                 throw new IllegalArgumentException(
@@ -148,7 +156,10 @@ public final class ApiRequests {
                     provider.issuer(), provider.client(), roles, provider.scopes(), provider.groupsClaim(), recheck);
         }
 
-        /** Converts these settings. Throws {@link IllegalArgumentException} if a field is missing or invalid. */
+        /**
+         * Converts this request to an {@link IdentityProvider}. Throws {@link IllegalArgumentException} if a field is
+         * missing or invalid.
+         */
         public IdentityProvider provider() {
             if (issuer == null
                     || client == null

@@ -24,7 +24,7 @@ public final class ApiResponses {
             List<DnsSettings.Upstream> upstreams,
             @Nullable Boolean stale) {}
 
-    /** A DNS name in the cluster's domain: a node's own name if {@code node}, otherwise a custom record. */
+    /** A DNS name in the cluster's domain. {@code node} is true for a node's own name and false for a custom record. */
     public record DnsNameInfo(NodeName name, String type, String target, boolean node) {}
 
     /**
@@ -58,7 +58,7 @@ public final class ApiResponses {
             @Nullable NodeName via,
             @Nullable Long handshakeSeconds) {}
 
-    /** All tunnel reports of one node, in compact form. */
+    /** One node's status reports on all of its tunnels, in compact form. */
     public record NodeTunnelReports(NodeId node, List<TunnelReport> pairs) {}
 
     /**
@@ -138,11 +138,11 @@ public final class ApiResponses {
             @Nullable IdentityProviderInfo provider,
             @Nullable String authorization) {}
 
-    /** The public part of the identity provider settings, and the command for signing in from a terminal. */
+    /** The public settings of the identity provider. Includes the command for signing in from a terminal. */
     public record IdentityProviderInfo(
             String issuer, String client, List<String> scopes, long recheckSeconds, String loginCommand) {}
 
-    /** The response with the identity provider settings, which are absent if the cluster has none. */
+    /** The response with the cluster's identity provider settings. They are absent if none is configured. */
     public record IdentityProviderResponse(ApiRequests.@Nullable IdentityProviderSettings provider) {}
 
     /** A single-use link for signing in to one manager's web UI. */
@@ -170,7 +170,10 @@ public final class ApiResponses {
 
     public record HealthResponse(String status) {}
 
-    /** The response to rotating the key that encrypts the cluster's secrets: its version and who has received it. */
+    /**
+     * The result of rotating the key that encrypts cluster secrets. It gives the new key's version and the managers
+     * that have received it.
+     */
     public record SealingKeyRotationResponse(int generation, List<NodeId> managers) {}
 
     /**

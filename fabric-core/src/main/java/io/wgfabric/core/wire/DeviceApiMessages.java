@@ -16,7 +16,7 @@ public final class DeviceApiMessages {
     private DeviceApiMessages() {}
 
     /**
-     * A request to add a device. Only the name is required.
+     * A request to add an agentless WireGuard client (device), such as a phone. Only the name is required.
      *
      * @param publicKey if absent, the manager generates a key pair and stores only the public key
      * @param routes the subnets behind the device
@@ -88,8 +88,8 @@ public final class DeviceApiMessages {
     }
 
     /**
-     * A request to choose the gateway nodes through which devices connect, or to change their settings. Omitted fields
-     * are unchanged; initially the managers are the gateways.
+     * A request to configure the gateways for agentless WireGuard clients. Omitted fields are unchanged; initially the
+     * managers are the gateways.
      *
      * @param nodes the names or IDs of the gateway nodes
      * @param newKey true to generate a new gateway key, which invalidates every device's configuration
@@ -104,12 +104,15 @@ public final class DeviceApiMessages {
         }
     }
 
-    /** The nodes through which devices connect, and their shared settings (absent if there never was a gateway). */
+    /**
+     * The list of gateway nodes for agentless WireGuard clients. {@code shared} holds the settings common to all
+     * gateways, or null if never configured.
+     */
     public record GatewayList(
             List<NodeName> nodes, @Nullable GatewaySettings shared) {}
 
     /**
-     * A request to import an existing WireGuard server, so that the cluster's gateway nodes replace it.
+     * A request to import an existing WireGuard server. The cluster's gateway nodes then replace that server.
      *
      * @param pools the subnets of the server's interface
      * @param addresses the server's own addresses in those subnets
@@ -163,7 +166,10 @@ public final class DeviceApiMessages {
         }
     }
 
-    /** The keys and port of a gateway's WireGuard interface for devices. Lists devices without a PSK too. */
+    /**
+     * The keys and port that a gateway uses for agentless WireGuard clients (devices). The list also includes devices
+     * without a PSK.
+     */
     public record GatewayKeys(Bytes privateKey, int port, List<DeviceKey> devices) {
         public GatewayKeys {
             requireKey(privateKey);

@@ -21,7 +21,7 @@ public record DeviceTunnelReport(
         handshakeMillis = Math.max(0, Math.min(handshakeMillis, Limits.MAX_DEVICE_TTL.toMillis()));
         if (receivedBytes < 0 || sentBytes < 0) {
             throw new IllegalArgumentException(
-                    "sent and received byte counters in a device tunnel report must not be negative");
+                    "the byte counters reported for a WireGuard client's tunnel must not be negative");
         }
     }
 }

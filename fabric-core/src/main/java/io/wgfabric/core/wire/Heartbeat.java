@@ -46,13 +46,19 @@ public record Heartbeat(
         @Nullable List<TunnelReport> pairs,
         @Nullable String open,
         @Nullable ForwardingReport carrying) {
-    /** The HTTP header with the ID that each agent process chooses, which lets managers detect cloned hosts. */
+    /**
+     * The HTTP header that identifies an agent process. Each process chooses its own ID, which lets managers detect
+     * cloned hosts.
+     */
     public static final String PROGRAM_HEADER = "Fabric-Program";
 
-    /** The value reported as the WireGuard {@link #backend} by a node that has no WireGuard interface. */
+    /** The {@link #backend} value of a node without a WireGuard interface. */
     public static final String NO_TUNNEL = "none";
 
-    /** The most peers that a heartbeat lists as awaiting a handshake, to keep it small during an outage. */
+    /**
+     * The maximum number of pending peers listed in one heartbeat. A peer is pending until its WireGuard handshake
+     * completes.
+     */
     public static final int MAX_AWAITED = 64;
 
     /** The maximum number of per-tunnel status reports in one heartbeat. */
@@ -60,7 +66,7 @@ public record Heartbeat(
 
     private static final int MAX_LENGTH = 64;
 
-    /** The maximum length, in characters, of a node's explanation of why it does not enforce the access policy. */
+    /** The maximum length of the reason that a node gives for not enforcing the access policy. In characters. */
     public static final int MAX_REASON_LENGTH = 256;
 
     private static final int SHA256_BYTES = 32;
@@ -83,7 +89,8 @@ public record Heartbeat(
                     || isNegative(oldestHandshakeSeconds)
                     || receivedBytes < 0
                     || sentBytes < 0) {
-                throw new IllegalArgumentException("heartbeat handshake ages and byte counters must not be negative");
+                throw new IllegalArgumentException(
+                        "invalid heartbeat: handshake ages and byte counters must not be negative");
             }
         }
 
@@ -107,8 +114,8 @@ public record Heartbeat(
             unreachable = List.copyOf(unreachable);
             devices = List.copyOf(devices);
             if (unreachable.size() > Limits.MAX_ROUTES || devices.size() > MAX_DEVICES) {
-                throw new IllegalArgumentException("heartbeat must report at most " + Limits.MAX_ROUTES
-                        + " subnets and " + MAX_DEVICES + " devices");
+                throw new IllegalArgumentException("a heartbeat can list at most " + Limits.MAX_ROUTES
+                        + " unreachable subnets and " + MAX_DEVICES + " agentless WireGuard clients");
             }
         }
     }
@@ -182,12 +189,14 @@ public record Heartbeat(
                         null, open, carrying);
     }
 
-    /** Returns whether all of the node's tunnels have converged on the given state version or a later one. */
+    /**
+     * Returns whether the node has applied the given netmap version to all its tunnels. A later version also counts.
+     */
     public boolean isConvergedAt(StateVersion target) {
         return !new StateVersion(epoch, settled).isBefore(target);
     }
 
-    /** Returns whether a node's tunnels have converged on the given state version, ignoring offline peers. */
+    /** Returns whether the node has fully applied the given state version. Tunnels to offline peers are ignored. */
     public boolean isConvergedAt(StateVersion target, Predicate<NodeId> isOffline) {
         boolean convergedWithOnline = awaits != null
                 && !awaits.isEmpty()

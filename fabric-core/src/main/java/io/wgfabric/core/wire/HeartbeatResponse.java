@@ -20,13 +20,13 @@ public record HeartbeatResponse(
         @Nullable MonitoringAssignment duty,
         @Nullable Boolean rest) {
     /**
-     * Instructs a node to send a heartbeat every second, including a {@link Heartbeat.ForwardingReport}.
+     * Instructs a node to send a heartbeat every second. Each heartbeat includes a {@link Heartbeat.ForwardingReport}.
      *
      * @param networks the subnets that it shares with another router
      * @param calls the devices of a failed gateway, with which this node must initiate a handshake
      */
     public record MonitoringAssignment(List<Prefix> networks, List<DeviceEndpoint> calls) {}
 
-    /** A device and its last known endpoint. */
+    /** The last known UDP endpoint of an agentless WireGuard client (device). */
     public record DeviceEndpoint(NodeId device, Endpoint endpoint) {}
 }

@@ -6,7 +6,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +22,7 @@ public record JoinRequest(
         String token,
         Role role,
         @Nullable NodeName name,
-        NodeKeys keys,
+        NodePublicKeys keys,
         NodeEndpoints endpoints,
         @Nullable ManagerEndpoints services,
         Bytes certificateRequest) {

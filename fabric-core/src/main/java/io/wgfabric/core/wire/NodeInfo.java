@@ -12,7 +12,7 @@ import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -40,7 +40,7 @@ public record NodeInfo(
         @JsonUnwrapped @Nullable HeartbeatInfo heard,
         NodeEndpoints endpoints,
         @Nullable ManagerEndpoints services,
-        NodeKeys keys,
+        NodePublicKeys keys,
         @JsonUnwrapped JoinInfo joining,
         @JsonUnwrapped RoutingInfo forwarding,
         Instant keysSince,
@@ -52,7 +52,7 @@ public record NodeInfo(
     }
 
     /**
-     * A node's status, with its start time and cause.
+     * A node's current status. It includes when and why the status began.
      *
      * @param status pending, online, suspect, offline, quarantined or removed
      * @param statusSince when the status began: in cluster time, or by the responding manager's clock if it is derived
@@ -66,7 +66,7 @@ public record NodeInfo(
             String cause,
             @Nullable Instant statusUntil,
             @Nullable String by) {
-        /** The start of a node's status explanation when two hosts use copies of its data directory. */
+        /** The prefix of the status message for a cloned node. A node is cloned if two hosts use its data directory. */
         public static final String CLONED_CAUSE_PREFIX = "runs in two places";
 
         public NodeStatus {

@@ -3,8 +3,8 @@ package io.wgfabric.core.wire;
 import java.util.Locale;
 
 /**
- * The problem types (RFC 9457) of REST API errors, other than state machine rejections
- * ({@link io.wgfabric.api.Rejection.Reason}). Clients match on the {@link #slug}, so it must never change.
+ * The error types of the REST API (RFC 9457 problem types). State machine rejections use {@link
+ * io.wgfabric.api.Rejection.Reason} instead. Clients match on the {@link #slug}, so it must never change.
  */
 public enum ProblemType {
     NODE_REMOVED,

@@ -4,7 +4,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key versions and rotation progress of one signing key (for join tokens, netmaps or certificates).
+ * The rotation status of one signing key. The key signs join tokens, netmaps or certificates.
  *
  * @param key {@code token}, {@code config} or {@code authority}
  * @param state {@code at-rest}, {@code next-known} or {@code old-kept}

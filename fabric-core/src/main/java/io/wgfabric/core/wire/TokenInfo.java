@@ -60,14 +60,14 @@ public record TokenInfo(
                 token.grace() == null ? null : token.grace().toSeconds());
     }
 
-    /** A node that joined with a token, and when it was removed, unless it is still a member. */
+    /** A node that joined with a token. {@code removed} is null while the node is still a member. */
     public record JoinedNode(
             NodeId id,
             NodeName name,
             Instant joined,
             @Nullable Instant removed) {}
 
-    /** Returns this token with the nodes that used it, in join order. */
+    /** Returns this token's details, including the nodes that joined with it. They are in join order. */
     public TokenDetails withJoinedNodes(FabricView view, @Nullable Boolean stale) {
         Stream<JoinedNode> current =
                 nodes.stream().flatMap(node -> view.node(node).stream()).map(node -> joinedNode(node, null));
@@ -96,7 +96,7 @@ public record TokenInfo(
             @Nullable Boolean stale) {}
 
     /**
-     * The response to creating a join token, and the only place where its secret appears.
+     * The response to a request that creates a join token. The token's secret appears nowhere else.
      *
      * @param token the secret token string
      * @param joinCommand the command to run on the joining host, or the link to open on a device

@@ -200,7 +200,10 @@ class PolicyEvaluatorTest {
         }
     }
 
-    /** Returns whether a packet filter allows a flow to the node itself ({@code to} is null) or to a routed address. */
+    /**
+     * Returns whether a packet filter allows the given traffic. {@code to} is a routed address, or null for the node
+     * itself.
+     */
     private static boolean filterAllows(
             List<FilterRule> filter, TrafficEndpoint from, @Nullable Address to, PortRange ports) {
         Address source = from.prefixes().get(0).address();

@@ -93,7 +93,7 @@ class BackupTest {
     void rejectsTruncatedBackup(int length) {
         String message = restoreError(Arrays.copyOf(file, length));
 
-        assertTrue(message.contains(length < 10 ? "not a fabric backup" : "truncated"), message);
+        assertTrue(message.contains(length < 10 ? "not a WireGuard Fabric backup" : "truncated"), message);
     }
 
     @Test

@@ -27,7 +27,7 @@ import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
@@ -87,7 +87,7 @@ public final class GoldenFileFixtures {
 
     public static final Operator OPERATOR =
             new Operator(OperatorId.of(7), "admin", Operator.AccessLevel.ADMIN, bytes(32, 0x51));
-    public static final NodeKeys KEYS = new NodeKeys(key(1), key(2));
+    public static final NodePublicKeys KEYS = new NodePublicKeys(key(1), key(2));
     public static final NodeEndpoints ENDPOINTS =
             new NodeEndpoints(List.of(Address.parse("192.0.2.1"), Address.parse("2001:db8::1")), 51820, 51821);
     private static final NodeEndpoints REFLEXIVE = new NodeEndpoints(
@@ -144,7 +144,7 @@ public final class GoldenFileFixtures {
         return PublicKey.of(bytes(PublicKey.BYTES, value).toArray());
     }
 
-    /** Returns the commands by golden file name, which is the type tag plus a variant suffix. */
+    /** Returns sample commands, keyed by golden file name. A name is the type tag plus a variant suffix. */
     static Map<String, Command> commands() {
         SortedMap<String, Bytes> secrets = new TreeMap<>();
         secrets.put("authority-key", bytes(40, 0x61));
@@ -286,7 +286,7 @@ public final class GoldenFileFixtures {
                 CommandRegistry.requiredFeatureLevel(command) < FeatureLevels.CLUSTER_TIME ? null : LATER);
     }
 
-    /** Returns a Raft log entry that names the manager that proposed the command, as from feature level 4 on. */
+    /** Returns a sample Raft log entry that names the manager that proposed it. Feature level 4 added that field. */
     static CommandEnvelope envelopeWithProposer() {
         return envelope(new Command.SetTime()).proposedBy(NODE.text());
     }
@@ -350,7 +350,7 @@ public final class GoldenFileFixtures {
                 new NodeName("phone"),
                 Role.DEVICE,
                 List.of(Address.parse("10.8.0.2")),
-                new NodeKeys(key(9), key(9)),
+                new NodePublicKeys(key(9), key(9)),
                 NodeEndpoints.NONE,
                 TIME,
                 null,
@@ -394,7 +394,7 @@ public final class GoldenFileFixtures {
         return deltas;
     }
 
-    /** Returns a variant of {@link #netmap} at another revision. Members must be sorted by ID, as in real netmaps. */
+    /** Returns a sample netmap with the given revision, members and topology. Members must be sorted by ID. */
     private static Netmap netmapAt(long revision, List<Member> members, @Nullable Topology topology) {
         return new Netmap(CLUSTER, 2, new Revision(revision), 1420, POOLS, members, null, null, topology, null);
     }
@@ -409,7 +409,10 @@ public final class GoldenFileFixtures {
         return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, netmap().members(), null, cas, null, null);
     }
 
-    /** Returns a netmap with an access policy and a tagged node, optionally for one spoke. */
+    /**
+     * Returns a test netmap with a tagged node. It has access rules if {@code spoke} is null; otherwise it is that
+     * spoke's netmap.
+     */
     private static Netmap policyNetmap(Netmap.@Nullable SpokeConfig spoke) {
         List<Member> members = List.of(peer(null, null, new TreeSet<>(List.of("web"))));
         if (spoke != null) {
@@ -419,7 +422,10 @@ public final class GoldenFileFixtures {
         return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, null, null, null, null, rules, DNS, null);
     }
 
-    /** Returns a hub-and-spoke netmap with subnet routes, optionally for one spoke. */
+    /**
+     * Returns a test netmap for a hub-and-spoke cluster. It has subnet routes. A non-null argument makes it one spoke's
+     * netmap.
+     */
     private static Netmap hubNetmap(Netmap.@Nullable SpokeConfig spoke) {
         Member hub = peer(true, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0")), null);
         return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, List.of(hub), null, null, Topology.HUB, spoke);
@@ -441,7 +447,7 @@ public final class GoldenFileFixtures {
                 new NodeName("p1"),
                 Role.PEER,
                 List.of(Address.parse("10.80.0.2")),
-                new NodeKeys(key(4), key(5)),
+                new NodePublicKeys(key(4), key(5)),
                 new NodeEndpoints(List.of(), 51820, 51821),
                 LATER,
                 null,

@@ -30,7 +30,7 @@ final class GoldenFiles {
                 "encoding of " + name + " differs from its golden file");
     }
 
-    /** Returns the contents of a golden file; {@code actual} is used only to create a missing one. */
+    /** Returns the contents of a golden file. {@code actual} is used only to create a missing file. */
     static byte[] read(String name, byte[] actual) {
         return load(name, actual).getBytes(StandardCharsets.UTF_8);
     }

@@ -136,7 +136,7 @@ class GoldenFormatTest {
         }
     }
 
-    /** Snapshots store a hash of each recent command, which a later version needs to recognize a retry. */
+    /** Verifies that a command's hash is stable across releases. The hash is used to recognize retries. */
     @Test
     void commandFingerprintIsStable() {
         CommandEnvelope envelope = GoldenFileFixtures.envelope(value(GoldenFileFixtures.commands(), "revoke-token-1"));
@@ -202,7 +202,10 @@ class GoldenFormatTest {
         assertEquals(List.of(), coverage.missing());
     }
 
-    /** Rejection reasons are serialized by name, so renaming or removing one would make existing logs unreadable. */
+    /**
+     * Tests that no rejection reason is renamed or removed. Reasons are serialized by name, so existing logs would
+     * become unreadable.
+     */
     @Test
     void rejectionReasonNamesAreStable() {
         byte[] encoded = Json.mapper()
@@ -225,7 +228,10 @@ class GoldenFormatTest {
         return difference;
     }
 
-    /** Tracks which record components have been seen with a value and, if nullable, without one. */
+    /**
+     * Tracks which record fields the test data covers. Each field must be seen with a value, and a nullable field also
+     * without one.
+     */
     private static final class FieldCoverage {
         private final Set<RecordComponent> components = new HashSet<>();
         private final Set<String> set = new HashSet<>();

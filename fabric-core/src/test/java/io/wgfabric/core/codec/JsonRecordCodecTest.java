@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/** Tests that the agent's record codec produces the same JSON as Jackson data binding, without using it. */
+/** Tests that the agent's own JSON codec for records produces the same output as Jackson data binding. */
 class JsonRecordCodecTest {
     private static final CaCertificate CA =
             new CaCertificate(2, GoldenFileFixtures.bytes(9, 1), GoldenFileFixtures.bytes(9, 2));

@@ -28,13 +28,13 @@ import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Tests that the npm {@code jose} library verifies a join token with the cluster's public key and rejects every
- * modified one. Requires Node.js, npm and access to the npm registry.
+ * Tests join token interoperability with the npm {@code jose} library. The library must verify a token with the
+ * cluster's public key and reject every modified token. Requires Node.js, npm and access to the npm registry.
  */
 @Timeout(180)
 @Tag("interop")
 class JoseInteropTest {
-    /** The latest major version of the JOSE library that runs on Node.js 18, which Debian 12 ships. */
+    /** The npm package of the JOSE library. This is its last major version that runs on Debian 12's Node.js 18. */
     private static final String LIBRARY = "jose@5.10.0";
 
     private static final Path WORK_DIRECTORY = Path.of("target", "jose");

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that OpenSSL accepts the cluster's certificates in strict RFC 5280 mode, the default since Python 3.13. */
+/**
+ * Tests that OpenSSL accepts the cluster's certificates. It uses strict RFC 5280 mode, which is the default since
+ * Python 3.13.
+ */
 @Timeout(60)
 @Tag("interop")
 class OpensslInteropTest {

@@ -33,7 +33,10 @@ class PresharedKeyDerivationTest {
         return HexFormat.of().formatHex(PresharedKeyDerivation.derive(secret, cluster, a, b));
     }
 
-    /** The expected PSK was computed independently from RFC 5869 and the documented HKDF info. */
+    /**
+     * Tests PSK derivation against a known value. That value was computed independently from RFC 5869 and the
+     * documented HKDF info.
+     */
     @Test
     void matchesReferenceVectorInEitherOrder() {
         String golden = "41b0d684aa6210de6b7b4ed3eb56f2730d1fc68b45bae346fed26e158346b180";

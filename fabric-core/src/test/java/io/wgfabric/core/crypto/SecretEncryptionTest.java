@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that encrypted secrets decrypt only with the right key, and that stored ciphertexts remain readable. */
+/** Tests the encryption of secrets. Only the right key may decrypt them, and stored ciphertexts must stay readable. */
 class SecretEncryptionTest {
     private static final byte[] SECRET = "a key of thirty-two bytes, as is".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] PASSPHRASE = "correct horse".getBytes(StandardCharsets.US_ASCII);

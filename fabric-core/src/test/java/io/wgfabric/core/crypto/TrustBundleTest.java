@@ -18,7 +18,7 @@ import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests which certificate chains are trusted while a cross-certificate links two CAs during a rotation. */
+/** Tests certificate chain validation during a CA rotation. A cross-certificate links the old and new CAs. */
 class TrustBundleTest {
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
     private static final ClusterId CLUSTER = ClusterId.of(7);

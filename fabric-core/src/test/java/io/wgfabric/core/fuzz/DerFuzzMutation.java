@@ -19,7 +19,7 @@ final class DerFuzzMutation implements FuzzMutation {
         int tag;
         final List<DerElement> children = new ArrayList<>();
         byte[] bytes = new byte[0];
-        /** If not empty, the bytes to write instead of the element's real length. */
+        /** A forged encoding of the element's length. If it is empty, the real length is written. */
         byte[] fakeLength = new byte[0];
     }
 
@@ -108,7 +108,7 @@ final class DerFuzzMutation implements FuzzMutation {
         element.children.forEach(child -> collect(child, result));
     }
 
-    /** Parses the elements in a range, or returns an empty list if it is not a sequence of complete elements. */
+    /** Parses the DER elements in a byte range. Empty unless the range is a sequence of complete elements. */
     private static List<DerElement> parse(byte[] in, int from, int to, int depth) {
         List<DerElement> elements = new ArrayList<>();
         int offset = from;

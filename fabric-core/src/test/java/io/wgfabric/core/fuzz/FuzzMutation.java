@@ -4,7 +4,7 @@ import java.util.Random;
 
 /** Produces a corrupted copy of a valid fuzzing input. The same random sequence yields the same result. */
 interface FuzzMutation {
-    /** The maximum size of a mutated input in bytes, slightly above the largest allowed request body. */
+    /** The maximum size of a mutated input, in bytes. It is slightly above the largest allowed request body. */
     int MAX_BYTES = 80_000;
 
     /**

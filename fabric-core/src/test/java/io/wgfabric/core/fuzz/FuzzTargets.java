@@ -117,7 +117,7 @@ final class FuzzTargets {
         return populatedCluster().state;
     }
 
-    /** Returns the sample cluster state after one node was released from quarantine and another was removed. */
+    /** Returns a later version of the sample cluster state. One node has left quarantine and another was removed. */
     static FabricState laterState() {
         TestStateMachine commands = populatedCluster();
         commands.commit(new Command.ReleaseNode(NodeId.of(4)));
@@ -314,7 +314,7 @@ final class FuzzTargets {
         return accepted;
     }
 
-    /** Returns encoded Raft log commands to fuzz: those in the golden files and some valid in the sample state. */
+    /** Returns encoded Raft commands as fuzzing seeds, from the golden files and from hand-written examples. */
     private List<byte[]> envelopes() {
         List<byte[]> envelopes = golden("command");
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
@@ -343,8 +343,8 @@ final class FuzzTargets {
     }
 
     /**
-     * Decodes a fuzzed Raft log command and, if that succeeds, applies it to the state machine. A rejection may change
-     * only the audit log and the request table.
+     * Feeds fuzzed input to the Raft command decoder. A decoded command is applied to the state machine. A rejection
+     * may change only the audit log and the request table.
      */
     private boolean acceptsEnvelope(byte[] input) {
         CommandEnvelope envelope;

@@ -12,11 +12,14 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.util.RawValue;
 
-/** A fuzzing mutation for JSON that removes, replaces, repeats, copies or nests one value at any depth. */
+/**
+ * A fuzzing mutation that changes one value in a JSON document. It removes, replaces, repeats, copies or nests a value
+ * at any depth.
+ */
 final class JsonFuzzMutation implements FuzzMutation {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-    /** Values that are inserted verbatim, even if they are not valid JSON. */
+    /** Raw text fragments to insert into a JSON document. They need not be valid JSON. */
     private static final String[] RAW_VALUES = {
         "null",
         "true",
@@ -131,7 +134,7 @@ final class JsonFuzzMutation implements FuzzMutation {
         return NODES.stringNode(text.toString());
     }
 
-    /** Repeats an array element, sometimes beyond every list size limit. */
+    /** Appends copies of an element to its JSON array. Sometimes the result exceeds every list size limit. */
     private static void repeat(Random random, JsonLocation location) {
         if (location.parent() instanceof ArrayNode array) {
             JsonNode element = location.get();

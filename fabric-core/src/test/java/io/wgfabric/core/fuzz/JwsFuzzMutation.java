@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Random;
 
-/** A fuzzing mutation for a compact JWS (RFC 7515 section 7.1) that changes one part or the list of parts. */
+/** Mutates a compact JWS for fuzzing. It changes one part or the list of parts (RFC 7515 section 7.1). */
 final class JwsFuzzMutation implements FuzzMutation {
     private static final String[] HEADERS = {
         "{\"alg\":\"none\"}",

@@ -28,7 +28,10 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@code -Dfuzz.target} and {@code -Dfuzz.seed} reproduce one case.
  */
 class ParserFuzzTest {
-    /** The bytes that a parser may allocate per input, in addition to {@link #ALLOCATION_PER_BYTE}. */
+    /**
+     * The fixed part of a parser's memory allocation limit, in bytes. Each input byte adds {@link
+     * #ALLOCATION_PER_BYTE}.
+     */
     private static final long BASE_ALLOCATION_LIMIT = 8 << 20;
 
     private static final long ALLOCATION_PER_BYTE = 256;
@@ -123,7 +126,7 @@ class ParserFuzzTest {
                 + base64.substring(0, Math.min(base64.length(), 600));
     }
 
-    /** Waits for the worker, and fails if it completes no input within the hang timeout. */
+    /** Waits for the fuzzing thread to finish. Fails if it completes no input within the hang timeout. */
     private static void await(FuzzTarget target, long first, FutureTask<Void> task, Thread worker, FuzzStats stats)
             throws Exception {
         long lastDone = -1;

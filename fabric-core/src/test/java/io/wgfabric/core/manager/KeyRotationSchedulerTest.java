@@ -107,7 +107,7 @@ class KeyRotationSchedulerTest {
         assertEquals(NodeId.of(NODES), due(now.plus(RETRY_DELAY)).get(0));
     }
 
-    /** Verifies that a new pre-shared key version makes a key rotation due at once, despite any retry delay. */
+    /** Verifies that a new PSK version makes a key rotation due immediately. Any retry delay is ignored. */
     @Test
     void newPskGenerationMakesKeysDueImmediately() {
         commands.commit(new Command.SetMeshPolicy(MeshSettings.DEFAULT));

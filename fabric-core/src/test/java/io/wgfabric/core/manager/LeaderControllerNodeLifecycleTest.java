@@ -1,6 +1,6 @@
 package io.wgfabric.core.manager;
 
-import static io.wgfabric.core.Stubs.stub;
+import static io.wgfabric.core.InterfaceStubFactory.stub;
 import static io.wgfabric.core.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -43,7 +43,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests when the Raft leader removes ephemeral nodes, ends quarantines and skips offline nodes in a key rotation. */
+/**
+ * Tests the Raft leader's time-based actions on nodes. The leader removes ephemeral nodes, ends quarantines and skips
+ * offline nodes in a key rotation.
+ */
 class LeaderControllerNodeLifecycleTest {
     private static final NodeId NODE = NodeId.of(1);
     private static final Duration GRACE = Limits.DEFAULT_EPHEMERAL_GRACE;
@@ -255,7 +258,7 @@ class LeaderControllerNodeLifecycleTest {
         }
     }
 
-    /** Sends heartbeats for nodes that have applied the latest revision. */
+    /** Simulates a heartbeat from each node. Each heartbeat reports the latest state revision. */
     private void reportConverged(List<NodeId> awaited, NodeId... nodes) {
         StateVersion version = fabric.view().stateVersion();
         Revision converged = awaited.isEmpty() ? version.revision() : Revision.ZERO;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests when the leader controller activates new signing keys and retires old ones. */
+/** Tests the timing of signing key activation and retirement on the Raft leader. */
 class LeaderControllerSigningKeysTest {
     private static final Bytes ANY = Bytes.of(new byte[] {1});
     private static final Duration ONE_MILLI = Duration.ofMillis(1);

@@ -1,6 +1,6 @@
 package io.wgfabric.core.manager;
 
-import static io.wgfabric.core.Stubs.stub;
+import static io.wgfabric.core.InterfaceStubFactory.stub;
 import static io.wgfabric.core.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the leader controller keeps the Raft voters in sync with the cluster's managers. */
+/** Tests that the Raft leader keeps the voters in sync with the cluster's managers. */
 class LeaderControllerVoterSyncTest {
     private static final InstantSource CLOCK = InstantSource.fixed(TestStateMachine.START);
     private static final String M1 = NodeId.of(1).text();

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests failover between two nodes that both forward traffic for the same phone and the same subnet. */
+/** Tests route failover between two nodes. Both forward traffic for the same phone and the same subnet. */
 class RouteFailoverPlannerTest {
     private static final NodeId FIRST = NodeId.of(1);
     private static final NodeId SECOND = NodeId.of(2);

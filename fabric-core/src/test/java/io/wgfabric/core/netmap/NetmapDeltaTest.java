@@ -98,7 +98,7 @@ class NetmapDeltaTest {
         }
     }
 
-    /** A fake manager that publishes netmaps from a generated sequence, skipping revisions at random. */
+    /** A fake manager that publishes a generated sequence of netmaps. It skips revisions at random. */
     private static final class FakeManager {
         private final NetmapHistory history;
         private PublishedNetmap published;
@@ -126,7 +126,8 @@ class NetmapDeltaTest {
     }
 
     /**
-     * A node that alternates between two managers either applies a delta or detects a gap and fetches a full netmap.
+     * Tests a node that receives netmap deltas from two managers in turn. It must either apply each delta, or detect a
+     * gap and fetch a full netmap.
      */
     @Test
     void interleavedDeltasFromTwoManagersConverge() {

@@ -45,7 +45,10 @@ class NetmapVerifierTest {
         assertEquals(mesh(11, 4), verifier.applyDelta(current, line, 1).netmap());
     }
 
-    /** Any implementation of RFC 7515 and RFC 7797 can verify a signed netmap delta, given the protected header. */
+    /**
+     * Tests that a signed netmap delta is a standard JWS. Given the protected header, any implementation of RFC 7515
+     * and RFC 7797 can verify it.
+     */
     @Test
     void signedDeltaIsStandardJws() throws Exception {
         SignedNetmapDelta signed = SignedNetmapDelta.parse(line);
@@ -116,7 +119,7 @@ class NetmapVerifierTest {
     void newSignerMustSendFullNetmapFirst() {
         NetmapSigner second = TestNetmaps.signer(TestNetmaps.CLUSTER, 2, TestNetmaps.CA);
         String secondLine = second.sign(delta(10, 3, 11, 4)).line();
-        assertRejected("different signer", () -> verifier.applyDelta(current, secondLine, 1));
+        assertRejected("does not match the expected signer", () -> verifier.applyDelta(current, secondLine, 1));
         VerifiedNetmap secondBase = verifier.verify(SignedNetmap.of(second.sign(mesh(10, 3))), 1);
         assertEquals(
                 new Revision(11),
@@ -125,7 +128,7 @@ class NetmapVerifierTest {
 
     @Test
     void rejectsDeltaFromRetiredSigner() {
-        assertRejected("signed with retired key", () -> verifier.applyDelta(current, line, 2));
+        assertRejected("signed with a retired key", () -> verifier.applyDelta(current, line, 2));
     }
 
     @Test
@@ -167,7 +170,10 @@ class NetmapVerifierTest {
         assertThrows(NetmapGapException.class, () -> verifier.applyDelta(current, later, 1));
     }
 
-    /** The delta's revisions fit, but it was computed from a different netmap, as when a change is reverted. */
+    /**
+     * Verifies that a delta based on a different netmap is rejected. The revisions may still match, for example after a
+     * reverted change.
+     */
     @Test
     void reportsGapForDigestMismatch() {
         String other = SIGNER.sign(delta(9, 2, 11, 2)).line();

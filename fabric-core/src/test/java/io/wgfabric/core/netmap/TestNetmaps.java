@@ -9,7 +9,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
@@ -40,7 +40,7 @@ public final class TestNetmaps {
         return new NetmapVerifier(CLUSTER, () -> TrustBundle.of(CA.certificate()), () -> NOW);
     }
 
-    /** Creates a netmap member whose keys depend on its number and on {@code version}. */
+    /** Creates a test node for a netmap. Its keys are derived from {@code number} and {@code version}. */
     static Member member(int number, int version) {
         return new Member(
                 NodeId.of(number),
@@ -49,7 +49,7 @@ public final class TestNetmaps {
                 List.of(
                         Address.parse("100.64." + number / 250 + "." + (1 + number % 250)),
                         Address.parse("fd77:1::" + (1 + number))),
-                new NodeKeys(key(number, version, 1), key(number, version, 2)),
+                new NodePublicKeys(key(number, version, 1), key(number, version, 2)),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.17")), 51820, 51821),
                 Instant.parse("2026-03-01T12:00:00.123Z"),
                 null,

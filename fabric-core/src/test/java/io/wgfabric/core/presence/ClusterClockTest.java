@@ -1,6 +1,6 @@
 package io.wgfabric.core.presence;
 
-import static io.wgfabric.core.Stubs.stub;
+import static io.wgfabric.core.InterfaceStubFactory.stub;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -94,7 +94,10 @@ class ClusterClockTest {
         assertEquals(Optional.of(Duration.ofDays(2)), clock("m2").skew());
     }
 
-    /** With two managers, each must use its own clock, or the correct one would issue itself an expired certificate. */
+    /**
+     * Tests that certificate time stays within the range of a majority of the clocks. With two managers, each must
+     * trust its own clock, or a slow one would make the other issue expired certificates.
+     */
     @Test
     void certificateTimeIsClampedToMajorityRange() {
         createManagers(2);

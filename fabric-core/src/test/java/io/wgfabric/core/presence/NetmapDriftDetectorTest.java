@@ -127,7 +127,6 @@ class NetmapDriftDetectorTest {
         assertNull(detector.describe(NODE));
     }
 
-    /** Verifies that false heartbeats relayed by a manager cannot hide a netmap mismatch that a node reports. */
     @Test
     void gossipCannotHideDirectlyReportedDrift() {
         for (int i = 0; i < 20; i++) {

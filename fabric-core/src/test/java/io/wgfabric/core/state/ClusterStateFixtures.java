@@ -42,7 +42,10 @@ public final class ClusterStateFixtures {
                 .toState(state.requests(), audit, state.routineAudit());
     }
 
-    /** Resets what even a rejected command changes: the revision, time, idempotency table and audit log. */
+    /**
+     * Returns a copy of {@code after} with its bookkeeping fields taken from {@code before}. These are the revision,
+     * time, stored request results and audit log. Even a rejected command changes them.
+     */
     public static FabricState withoutBookkeeping(FabricState after, FabricState before) {
         return new StateTransaction(after, before.revision(), before.time(), Actor.system("test"))
                 .toState(before.requests(), before.audit(), after.routineAudit());

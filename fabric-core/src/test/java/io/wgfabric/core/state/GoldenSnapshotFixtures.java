@@ -31,7 +31,7 @@ import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.NodeRouting;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.node.Topology;
@@ -91,7 +91,7 @@ public final class GoldenSnapshotFixtures {
         return states;
     }
 
-    /** Returns the basic sample state, in the format from before the key that encrypts secrets could be rotated. */
+    /** Returns the basic sample cluster state. Its encryption key for secrets has never been rotated. */
     public static FabricState baseState() {
         return baseState(SealingKeyState.INITIAL, TreePMap.empty());
     }
@@ -122,7 +122,7 @@ public final class GoldenSnapshotFixtures {
                 new TreeSet<>(),
                 new Node.Enrollment(Role.PEER, List.of(), TOKEN, TIME, false, null),
                 new Node.Status(Node.State.PENDING, TIME, "waits for approval", null, operator),
-                new Node.KeyState(new NodeKeys(key(6), key(7)), null, null),
+                new Node.KeyState(new NodePublicKeys(key(6), key(7)), null, null),
                 new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
         return ClusterStateFixtures.modify(base, draft -> {
             draft.updateNode(quarantined);
@@ -150,11 +150,14 @@ public final class GoldenSnapshotFixtures {
                 base.nodes().plus(NODE, router).plus(peerId, defaultRouter));
     }
 
-    /** Returns a state in the middle of a PSK rotation, in which only one key uses the newest PSK secret. */
+    /**
+     * Returns a cluster state during a pre-shared key (PSK) rotation. Only one WireGuard interface uses the new PSK
+     * secret.
+     */
     private static FabricState withPresharedKeys() {
         FabricState base = baseState();
         Node manager = Objects.requireNonNull(base.nodes().get(NODE));
-        NodeKeys keys =
+        NodePublicKeys keys =
                 manager.keys().withKey(InterfaceSlot.SPARE, manager.keys().spare(), 2);
         return with(
                 Objects.requireNonNull(base.cluster()).withPresharedKeys(new PresharedKeyState(2, true)),
@@ -162,7 +165,7 @@ public final class GoldenSnapshotFixtures {
                 base.nodes().plus(NODE, manager.withKeys(keys.withKey(InterfaceSlot.MAIN, keys.main(), 1), LATER)));
     }
 
-    /** Returns a state with a history of access policy versions, the first of which is "no policy". */
+    /** Returns a cluster state with three access policy versions. The first version is "no policy". */
     private static FabricState withPolicy() {
         FabricState base = baseState();
         Actor operator = new Actor(Actor.Kind.OPERATOR, OPERATOR.id().text(), "192.0.2.7");
@@ -207,7 +210,7 @@ public final class GoldenSnapshotFixtures {
                 new TreeSet<>(),
                 new Node.Enrollment(Role.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90)),
                 new Node.Status(Node.State.ACTIVE, TIME, "joined", null, null),
-                new Node.KeyState(new NodeKeys(key(9), key(9)), null, null),
+                new Node.KeyState(new NodePublicKeys(key(9), key(9)), null, null),
                 new Node.Connectivity(NodeEndpoints.NONE, null, new NodeRouting(null, site, site, site, NODE, null)));
         return with(
                 Objects.requireNonNull(base.cluster()).withGateways(GoldenFileFixtures.GATEWAYS),
@@ -232,7 +235,7 @@ public final class GoldenSnapshotFixtures {
                 new TreeSet<>(),
                 new Node.Enrollment(Role.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null),
                 new Node.Status(Node.State.QUARANTINED, LATER, "lost", null, null),
-                new Node.KeyState(new NodeKeys(key(4), key(5)), null, null),
+                new Node.KeyState(new NodePublicKeys(key(4), key(5)), null, null),
                 new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
 
         TreePMap<Address, NodeId> leases = TreePMap.empty();

@@ -24,11 +24,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that the state machine keeps its legacy wording below {@link FeatureLevels#REVISED_MESSAGES}. */
+/** Tests that messages keep their old wording until the cluster enables {@link FeatureLevels#REVISED_MESSAGES}. */
 class LegacyMessageTemplatesTest {
     /**
-     * The state digests were recorded with a build that supported only feature level 9. Record them again only when the
-     * generated commands change, and only with an unchanged state machine.
+     * Verifies that replaying commands yields the same state as in older versions. The digests were recorded with a
+     * build that supported only feature level 9. Record them again only when the generated commands change, and only
+     * with an unchanged state machine.
      */
     @ParameterizedTest
     @CsvSource({

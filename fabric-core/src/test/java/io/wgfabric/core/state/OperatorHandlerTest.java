@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests creating and revoking operators, and the permissions of each access level. */
+/** Tests the management of API credentials. Covers creation, revocation and the permissions of each access level. */
 class OperatorHandlerTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
 
@@ -76,7 +76,10 @@ class OperatorHandlerTest {
         machine.assertRejects(Reason.NOT_ALLOWED, operator(2), revoke(1));
     }
 
-    /** A manager holds the key that encrypts the cluster's secrets, so admitting one grants admin access. */
+    /**
+     * Tests that only an admin or a manager can admit a new manager. This grants admin access, because a manager holds
+     * the key that encrypts the cluster's secrets.
+     */
     @Test
     void onlyAdminOrManagerCanAdmitManagers() {
         machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
@@ -98,7 +101,7 @@ class OperatorHandlerTest {
         machine.commit(operator(1), release);
     }
 
-    /** The only admin credential may have been lost with the first manager's disk. */
+    /** Tests that a manager cannot revoke an admin credential. It can create one, in case the only one is lost. */
     @Test
     void managerCanCreateButNotRevokeAdmins() {
         machine.commit(machine.createToken(6, Role.MGMT, 1));

@@ -17,7 +17,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.PresharedKeyState;
 import io.wgfabric.core.codec.Json;
@@ -33,7 +33,10 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests how pre-shared key versions are assigned to node keys, and when old PSK secrets are deleted. */
+/**
+ * Tests the versioning of pre-shared keys (PSKs). Covers how versions are assigned to node keys, and when old PSK
+ * secrets are deleted.
+ */
 class PresharedKeyHandlerTest {
     private static final Bytes SECRET = Bytes.of(new byte[61]);
 
@@ -78,7 +81,7 @@ class PresharedKeyHandlerTest {
     }
 
     private List<Integer> generations(long node) {
-        NodeKeys nodeKeys = machine.node(node).keys();
+        NodePublicKeys nodeKeys = machine.node(node).keys();
         return List.of(nodeKeys.generation(InterfaceSlot.MAIN), nodeKeys.generation(InterfaceSlot.SPARE));
     }
 
@@ -156,7 +159,7 @@ class PresharedKeyHandlerTest {
     void ignoresPskGenerationSuppliedByJoiningNode() {
         var join = TestStateMachine.joinNode(token, 7, Role.PEER);
         assertEquals(join.keys(), TestStateMachine.keys(7).withGeneration(0));
-        NodeKeys keys = TestStateMachine.keys(7).withGeneration(9);
+        NodePublicKeys keys = TestStateMachine.keys(7).withGeneration(9);
         assertEquals(
                 join,
                 new JoinNode(

@@ -69,8 +69,8 @@ class RecoverClusterTest {
                 machine.state.managers().stream().map(Node::id).toList());
         assertEquals(3, machine.state.nodes().size());
         var conflict = machine.state.addresses().checkAvailable(releasedAddress, null, TokenId.of(77), machine.now);
-        assertTrue(
-                String.valueOf(conflict).contains("in cool-down until " + machine.now.plus(Limits.ADDRESS_COOL_DOWN)));
+        assertTrue(String.valueOf(conflict)
+                .contains("cannot be reused until " + machine.now.plus(Limits.ADDRESS_COOL_DOWN)));
     }
 
     @Test

@@ -20,7 +20,10 @@ import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a signing key is published before it is used, and that the old key is trusted until it is retired. */
+/**
+ * Tests signing key rotation. A new key must be published before use, and the old key stays trusted until it is
+ * retired.
+ */
 class SigningKeyHandlerTest {
     private static final Bytes KEY_BYTES = Bytes.of(new byte[] {1});
 

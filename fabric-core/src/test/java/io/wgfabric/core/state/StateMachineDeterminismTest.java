@@ -35,7 +35,10 @@ import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests on random command logs that the state machine never throws and that two replicas stay identical. */
+/**
+ * Tests that the state machine is deterministic. On random command logs, it must never throw and two replicas must stay
+ * identical.
+ */
 class StateMachineDeterminismTest {
     private static final int LOG_LENGTH = 1_500;
 

@@ -16,7 +16,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the state machine is deterministic: it uses no clock, randomness, I/O, threads, default locale or
+ * Checks that the state machine is deterministic. It must use no clock, randomness, I/O, threads, default locale or
  * unordered collections.
  */
 class StateMachinePurityTest {

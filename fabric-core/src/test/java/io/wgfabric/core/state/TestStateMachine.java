@@ -21,7 +21,7 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Token;
@@ -75,7 +75,7 @@ public final class TestStateMachine {
         return apply(new CommandEnvelope(now, actor, request, command, usesClusterTime ? now : null));
     }
 
-    /** Applies an envelope after a round trip through the codec, as if it came from the Raft log. */
+    /** Applies a command after encoding and decoding it, as if it came from the Raft log. */
     public Outcome apply(CommandEnvelope envelope) {
         CommandEnvelope decoded = StateCodec.decodeEnvelope(StateCodec.encode(envelope));
         FabricStateMachine.ApplyResult result =
@@ -84,7 +84,7 @@ public final class TestStateMachine {
         return StateCodec.decodeOutcome(StateCodec.encode(result.outcome()));
     }
 
-    /** Applies a command as the system actor and fails if it is rejected. */
+    /** Applies a command that must succeed. Uses the system actor. */
     public void commit(Command command) {
         commit(SYSTEM, command);
     }
@@ -101,7 +101,7 @@ public final class TestStateMachine {
         assertEquals(expected, reasonOf(apply(actor, command)));
     }
 
-    /** Submits a command to a running cluster, waits for the result and fails if it is rejected. */
+    /** Submits a command to a running cluster. Waits for the result, and throws if the command is rejected. */
     public static void submitTo(Fabric fabric, Actor actor, String request, Command command) {
         fabric.submit(actor, new RequestId(request), command)
                 .toCompletableFuture()
@@ -136,7 +136,7 @@ public final class TestStateMachine {
         return apply(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, role));
     }
 
-    /** Joins a manager that supports the latest feature level. */
+    /** Adds a manager that supports all commands to the cluster, using a join token. */
     public Outcome joinManager(TokenId token, long node) {
         ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null);
         return apply(
@@ -154,8 +154,8 @@ public final class TestStateMachine {
         return new InternalCommand.JoinNode(token, NodeId.of(node), role, name, keys(node), endpoints, services);
     }
 
-    public static NodeKeys keys(long seed) {
-        return new NodeKeys(key(2 * seed + 1_000), key(2 * seed + 1_001));
+    public static NodePublicKeys keys(long seed) {
+        return new NodePublicKeys(key(2 * seed + 1_000), key(2 * seed + 1_001));
     }
 
     public static PublicKey key(long seed) {

@@ -23,7 +23,10 @@ class HeartbeatTest {
                 .isConvergedAt(new StateVersion(targetEpoch, new Revision(target)));
     }
 
-    /** A higher revision from before a cluster recovery must not allow a WireGuard interface to be rekeyed. */
+    /**
+     * Tests that a node with state from before a disaster recovery never counts as up to date. This holds even if its
+     * revision number is higher.
+     */
     @Test
     void nodeInOldEpochIsNeverConverged() {
         assertFalse(convergedAt(1, 900, 2, 40));

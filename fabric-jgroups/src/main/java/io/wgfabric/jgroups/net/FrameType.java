@@ -4,7 +4,7 @@ package io.wgfabric.jgroups.net;
 public enum FrameType {
     /** A {@link RaftMemberHandshake}, the first frame that each side sends. */
     HANDSHAKE(1),
-    /** A keepalive reply to any frame; it needs no reply itself. */
+    /** A keepalive reply. It can answer any frame and needs no reply itself. */
     PONG(2),
     /** A keepalive probe that requests a reply. */
     PING(3),

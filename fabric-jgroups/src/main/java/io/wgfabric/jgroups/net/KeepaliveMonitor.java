@@ -9,7 +9,10 @@ final class KeepaliveMonitor {
     /** The time without inbound data after which a ping is sent. */
     private static final long IDLE_MILLIS = 1000;
 
-    /** A pong is delayed by the timeout divided by this value, because another frame often serves as the reply. */
+    /**
+     * The timeout is divided by this number to get the delay before a pong. Another outgoing frame often makes the pong
+     * unnecessary.
+     */
     private static final int PONG_DELAY_DIVISOR = 4;
 
     enum Action {
@@ -22,12 +25,12 @@ final class KeepaliveMonitor {
     private long lastReadAt;
     /** The time since which a reply has been outstanding, or -1 if none is. */
     private long awaitingReplySince = -1;
-    /** The socket reads since this end last sent a frame; {@code frames} and {@code pongs} count likewise. */
+    /** The number of socket reads since the last frame was sent on this connection. */
     private int reads;
 
     private int frames;
     private int pongs;
-    /** The time at which the oldest data that this end has not yet answered was received. */
+    /** The arrival time of the oldest data that this member has not yet replied to. */
     private long replyOwedSince;
 
     KeepaliveMonitor(long now) {
@@ -62,7 +65,7 @@ final class KeepaliveMonitor {
         pongs = 0;
     }
 
-    /** Shifts the keepalive timers by the length of a local process pause, so that the peer is not timed out. */
+    /** Postpones the keepalive timers after a pause of this process. The pause must not make the peer time out. */
     void excludePause(long millis) {
         lastReadAt += millis;
         replyOwedSince += millis;
@@ -71,7 +74,7 @@ final class KeepaliveMonitor {
         }
     }
 
-    /** Returns whether to ping, pong or close now, given how long the remote end may take to reply. */
+    /** Returns the keepalive action that is due now. The timeout is how long the remote end may take to reply. */
     Action check(long now, long timeoutMillis) {
         if (awaitingReplySince >= 0 && now - awaitingReplySince > timeoutMillis) {
             return Action.CLOSE;

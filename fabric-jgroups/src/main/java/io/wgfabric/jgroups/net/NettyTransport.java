@@ -38,14 +38,14 @@ final class NettyTransport implements AutoCloseable {
     private static final int CONNECT_TIMEOUT_MILLIS = 1000;
     /** Limits the bytes buffered for a slow member. Further frames are dropped; higher layers retransmit them. */
     private static final WriteBufferWaterMark WRITE_WATER_MARK = new WriteBufferWaterMark(2 << 20, 4 << 20);
-    /** The kernel send buffer size, kept small because data queued in the kernel delays all later frames. */
+    /** The kernel send buffer size. It is small because data queued in the kernel delays later frames. */
     private static final int SEND_BUFFER_BYTES = 256 << 10;
 
     private static final int MAX_FRAME_BYTES = 16 << 20;
     private static final int MAX_HANDSHAKES = 128;
 
     interface ConnectionFactory {
-        /** Creates the handler for a new Netty channel; {@code dialTarget} is null for an inbound channel. */
+        /** Creates the handler for a new Netty channel. For an inbound channel, {@code dialTarget} is null. */
         RaftMemberConnection create(Channel channel, @Nullable DialTarget dialTarget);
     }
 

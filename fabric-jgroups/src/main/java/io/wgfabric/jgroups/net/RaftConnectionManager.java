@@ -34,9 +34,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maintains one connection to every reachable Raft member, independently of JGroups views. Each known address is dialed
- * until its member is connected, and an unresponsive connection is closed and redialed. A single non-blocking event
- * loop serves all connections, so a dead member cannot delay a live one.
+ * Maintains one connection to every reachable Raft member. Does not depend on JGroups group membership (views). Each
+ * known address is dialed until its member is connected, and an unresponsive connection is closed and redialed. A
+ * single non-blocking event loop serves all connections, so a dead member cannot delay a live one.
  */
 public final class RaftConnectionManager implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(RaftConnectionManager.class.getName());
@@ -44,14 +44,17 @@ public final class RaftConnectionManager implements AutoCloseable {
     private static final long TICK_MILLIS = 100;
     private static final long RESOLVE_INTERVAL_MILLIS = 1000;
     private static final long HANDSHAKE_TIMEOUT_MILLIS = 3000;
-    /** The maximum number of inbound connections awaiting a handshake; beyond it the oldest is evicted. */
+    /** The maximum number of inbound connections awaiting a handshake. Any more evict the oldest. */
     private static final int MAX_PENDING_HANDSHAKES = 32;
 
     /** Receives frames and connectivity changes. Called on the event loop, so it must not block. */
     public interface Listener {
         void onFrame(String from, FrameType type, byte[] payload);
 
-        /** Called when a member connects, disconnects or announces the random ID of its cluster (bootstrap ID). */
+        /**
+         * Called when a member connects or disconnects. Also called when a member announces its bootstrap ID, the
+         * random ID of its cluster.
+         */
         void onConnectivityChange();
     }
 
@@ -69,7 +72,7 @@ public final class RaftConnectionManager implements AutoCloseable {
     private volatile boolean closed;
     private long lastTick;
 
-    /** Creates a manager that drops a member after {@code keepaliveTimeout} milliseconds without a reply. */
+    /** Creates a connection manager. It disconnects a member after {@code keepaliveTimeout} ms without a reply. */
     public RaftConnectionManager(
             TransportConfig config,
             RaftMemberHandshake handshake,
@@ -109,7 +112,10 @@ public final class RaftConnectionManager implements AutoCloseable {
         return connection;
     }
 
-    /** If too many inbound connections await a handshake, closes the oldest one from the host with the most. */
+    /**
+     * Enforces the limit on inbound connections that await a handshake. Above the limit, closes the oldest one from the
+     * host that has the most.
+     */
     private void evictExcessHandshake() {
         Map<String, List<RaftMemberConnection>> byHost = pendingHandshakes.stream()
                 .filter(pending -> pending.dialTarget() == null)
@@ -216,7 +222,11 @@ public final class RaftConnectionManager implements AutoCloseable {
                 return true;
             }
         } catch (RuntimeException e) {
-            LOG.log(Level.WARNING, "Member " + self() + " failed to authorize a connection", e);
+            LOG.log(
+                    Level.WARNING,
+                    "Raft member " + self()
+                            + " rejected a connection because the authorization check threw an exception",
+                    e);
             return false;
         }
         authorizer.recordRejection(
@@ -293,7 +303,10 @@ public final class RaftConnectionManager implements AutoCloseable {
         listener.onConnectivityChange();
     }
 
-    /** A new connection wins after a restart, if the same side dialed both, or if the lower member ID dialed it. */
+    /**
+     * Returns whether a new connection should replace the existing one to the same member.
+     * It does if that member restarted, if the same side dialed both, or if the lower member ID dialed the new one.
+     */
     private boolean replaces(
             RaftMemberConnection connection, RaftMemberHandshake remote, RaftMemberConnection existing) {
         RaftMemberHandshake existingHandshake = existing.handshake();
@@ -349,7 +362,7 @@ public final class RaftConnectionManager implements AutoCloseable {
     }
 
     void onKeepaliveTimeout(RaftMemberConnection connection) {
-        LOG.log(Level.INFO, "Member {0}: {1} is not responding; reconnecting", self(), connection);
+        LOG.log(Level.INFO, "Member {0}: connection to {1} timed out; reconnecting", self(), connection);
     }
 
     void onError(RaftMemberConnection connection, Throwable cause) {
@@ -383,12 +396,12 @@ public final class RaftConnectionManager implements AutoCloseable {
         return connection != null && connection.send(type, payload);
     }
 
-    /** Returns the random ID generated when this member's cluster was bootstrapped, or 0 if it is not known yet. */
+    /** Returns the cluster's random ID. The ID is generated at bootstrap, and is 0 until this member learns it. */
     public long bootstrapId() {
         return localHandshake.bootstrapId();
     }
 
-    /** Sets the random ID of this member's cluster, unless already set, and sends it to all connected members. */
+    /** Sets the cluster's random ID. Also sends it to all connected members. Does nothing if it is already set. */
     public synchronized void setBootstrapId(long bootstrapId) {
         if (localHandshake.bootstrapId() == 0 && bootstrapId != 0) {
             localHandshake = localHandshake.withBootstrapId(bootstrapId);
@@ -402,7 +415,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         return connection == null ? null : connection.handshake();
     }
 
-    /** Waits, at most for this long, until every known address has answered or refused a connection. */
+    /** Waits until every known address has answered or refused a connection. Gives up after {@code millis}. */
     public void awaitInitialDiscovery(long millis) {
         initialDiscovery.completeOnTimeout(null, millis, TimeUnit.MILLISECONDS).join();
     }

@@ -28,17 +28,20 @@ final class RaftMemberAddressResolver {
 
     private static final long INITIAL_BACKOFF_MILLIS = 200;
     private static final long MAX_BACKOFF_MILLIS = 1000;
-    /** The number of consecutive dial failures after which an address learned only from gossip is forgotten. */
+    /**
+     * The limit on consecutive connection failures for a gossiped address. At the limit, an address known only from
+     * gossip is forgotten.
+     */
     private static final int MAX_GOSSIP_FAILURES = 600;
 
-    /** An address and its dial state. Confined to the event loop. */
+    /** The state of the attempts to connect to one address. Confined to the event loop. */
     static final class DialTarget {
         final InetSocketAddress address;
         /** The member last seen at this address. */
         @Nullable String member;
 
         boolean dialing;
-        /** Whether a member responded at this address or the host refused the connection. */
+        /** Whether this address has responded to a connection attempt. Any result other than a timeout counts. */
         boolean responded;
 
         long nextDialAt;
@@ -70,7 +73,7 @@ final class RaftMemberAddressResolver {
     }
 
     private final Supplier<List<InetSocketAddress>> members;
-    /** The last resolved addresses of each name, retained while resolution fails. */
+    /** The most recently resolved addresses of each hostname. They are kept when a later DNS lookup fails. */
     private final Map<InetSocketAddress, List<InetSocketAddress>> resolved = new ConcurrentHashMap<>();
 
     /** Names that failed to resolve and have already been logged as a warning. */
@@ -131,9 +134,9 @@ final class RaftMemberAddressResolver {
     }
 
     /**
-     * Returns whether all names are resolved and all targets match the predicate. The order of the checks matters: the
-     * target list is empty before the first refresh, so a bootstrapping member would wrongly conclude that it has
-     * contacted every member.
+     * Returns whether every member address to connect to matches the predicate. False until all members' host names are
+     * resolved. The order of the checks matters: the target list is empty before the first refresh, so a bootstrapping
+     * member would wrongly conclude that it has contacted every member.
      */
     boolean allMatch(Predicate<DialTarget> predicate) {
         return allResolved && targets().stream().allMatch(predicate);

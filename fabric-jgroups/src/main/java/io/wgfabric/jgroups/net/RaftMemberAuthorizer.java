@@ -30,7 +30,7 @@ public final class RaftMemberAuthorizer {
         return memberFilter.test(member) || configuration.get().contains(member);
     }
 
-    /** Returns whether a member may submit commands, reads and membership changes, and send datagrams. */
+    /** Returns whether a Raft member may send requests. These are commands, reads, membership changes and datagrams. */
     public boolean maySendRequests(String member) {
         return memberFilter.test(member);
     }

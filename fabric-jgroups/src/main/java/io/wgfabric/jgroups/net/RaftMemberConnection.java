@@ -44,7 +44,7 @@ final class RaftMemberConnection extends ChannelDuplexHandler {
         this.keepalive = new KeepaliveMonitor(now);
     }
 
-    /** Returns a handler that reports raw reads to the keepalive monitor, so that partial frames count too. */
+    /** Returns a Netty handler that reports incoming data to the keepalive monitor. Partial frames count too. */
     ChannelInboundHandlerAdapter activityHandler() {
         return new ChannelInboundHandlerAdapter() {
             @Override
@@ -135,16 +135,18 @@ final class RaftMemberConnection extends ChannelDuplexHandler {
             } else if (current.withBootstrapId(received.bootstrapId()).equals(received)) {
                 manager.onHandshakeUpdate();
             } else {
-                throw new IOException("peer changed its identity after the handshake");
+                throw new IOException("remote Raft member changed its identity after the handshake");
             }
         } else if (current == null) {
-            throw new IOException("peer sent a frame before its handshake");
+            throw new IOException("the remote Raft member sent a frame before completing the handshake");
         } else if (type != FrameType.PONG && type != FrameType.PING) {
             manager.onFrame(this, current.member(), type, payload);
         }
     }
 
-    /** Sends a frame from any thread. Returns false without sending if the write buffer is full. */
+    /**
+     * Sends a frame to the remote Raft member. Thread-safe. Returns false without sending if the write buffer is full.
+     */
     boolean send(FrameType type, byte[] payload) {
         if (!channel.isWritable()) {
             return false;

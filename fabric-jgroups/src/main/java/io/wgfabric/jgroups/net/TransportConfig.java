@@ -28,7 +28,7 @@ public record TransportConfig(
         Function<X509Certificate[], Optional<String>> memberIdExtractor,
         Predicate<InetAddress> sourceFilter) {
 
-    /** Returns the first handshake message of a member, which does not yet include its cluster's random ID. */
+    /** Returns a member's initial handshake message. Its {@code bootstrapId} is 0, which means unknown. */
     public RaftMemberHandshake handshake(String group, String member, long incarnation) {
         InetSocketAddress address = advertised == null ? bind : advertised;
         return new RaftMemberHandshake(

@@ -5,7 +5,10 @@ package io.wgfabric.jgroups.raft;
  * and returns to the minimum after a period without them.
  */
 final class AdaptiveTimeout {
-    /** How long observed delays are remembered, in minimum timeouts. A delay counts for one to two such windows. */
+    /**
+     * How long observed delays are remembered, as a multiple of the minimum election timeout. A delay counts for one to
+     * two such windows.
+     */
     private static final int WINDOW_TIMEOUTS = 100;
 
     private final long minMillis;
@@ -35,7 +38,7 @@ final class AdaptiveTimeout {
         }
     }
 
-    /** Raises the timeout to the given value, but at most doubles it, because the cause may be a one-off pause. */
+    /** Raises the timeout toward the given value. At most doubles it, as a delay may be a one-off pause. */
     void raiseTo(long millis) {
         windowMax = Math.max(windowMax, Math.min(maxMillis, Math.min(millis, 2 * millis())));
     }

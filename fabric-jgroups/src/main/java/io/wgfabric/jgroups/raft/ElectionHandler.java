@@ -8,7 +8,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs Raft leader elections (dissertation section 3.4), with pre-vote (9.6) and a leader lease against disruptive
+ * Runs Raft leader elections (dissertation section 3.4). It uses pre-vote (9.6), and a leader lease against disruptive
  * candidates (4.2.3). Only a timeout starts an election; the candidate counts votes by member ID against its own latest
  * configuration.
  *
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * time, and live because a leader sends several heartbeats within the minimum timeout of any member.
  */
 final class ElectionHandler {
-    /** How long a leader must last for its election to count as successful, in minimum election timeouts. */
+    /** How long a leader must last to count as stable. The unit is the minimum election timeout. */
     private static final int MIN_STABLE_TIMEOUTS = 10;
     /** The number of network round trips in an election: one for the pre-vote and one for the vote. */
     private static final int ROUND_TRIPS = 2;
@@ -32,25 +32,25 @@ final class ElectionHandler {
     private final Set<String> preVotes = new TreeSet<>();
     private final Set<String> votes = new TreeSet<>();
     /**
-     * Whether this member must campaign because a member with a less complete log considers it a voter. This member may
-     * not be a voter according to its own log: the leader that added it has failed, and so has the next leader, which
-     * reached only this member. No other member can be elected then, so this one campaigns and leads until it has
-     * committed (section 4.2.2 does the same for a voter that is being removed).
+     * Whether this member must start an election. This is set when a member with a shorter or older log asks for a
+     * vote. This member may not be a voter according to its own log: the leader that added it has failed, and so has
+     * the next leader, which reached only this member. No other member can be elected then, so this one campaigns and
+     * leads until it has committed (section 4.2.2 does the same for a voter that is being removed).
      */
     private boolean neededAsCandidate;
 
-    /** Whether this member is giving way to another member that started a pre-vote at the same time. */
+    /** Whether this member is letting a competing candidate win. Both started a pre-vote at the same time. */
     private boolean yielding;
 
     private long deadline = -1;
     private long lastLeaderContact = NEVER;
 
-    /** The term in which this process requested votes and has not yet won, or 0 if there is none. */
+    /** The term of the election that this member is trying to win. It is 0 if there is none. */
     private long candidateTerm;
 
     private long votesRequestedAt;
 
-    /** The last term known to have had a leader, namely {@code lastLeader}, first seen at {@code leaderElectedAt}. */
+    /** The last term known to have had a leader. */
     private long lastLeaderTerm = -1;
 
     private long leaderElectedAt = NEVER;
@@ -59,7 +59,7 @@ final class ElectionHandler {
     /** The last term whose election was triggered by a leadership transfer. */
     private long transferTerm;
 
-    /** The ID of the leader that last timed out, or null once it makes contact again. */
+    /** The ID of the leader that most recently timed out. Null once that leader is heard from again. */
     private @Nullable String suspectedLeader;
 
     private long suspectedLeaderContact;
@@ -71,7 +71,7 @@ final class ElectionHandler {
         this.campaignTimeout = new AdaptiveTimeout(core.settings);
     }
 
-    /** Updates the adaptive timeouts for the current time, and starts the election timer on the first call. */
+    /** Updates the adaptive election timeouts. The first call also starts the election timer. */
     void beginStep() {
         leaderTimeout.advance(core.now);
         campaignTimeout.advance(core.now);
@@ -89,7 +89,8 @@ final class ElectionHandler {
     }
 
     /**
-     * Schedules the next election after this delay plus jitter, which only needs to cover an election's round trips.
+     * Schedules the next election after this delay plus jitter. The jitter only needs to cover an election's round
+     * trips.
      */
     private void setDeadline(long millis) {
         deadline = core.now + millis + jitter.nextLong(campaignTimeout.millis());
@@ -99,7 +100,7 @@ final class ElectionHandler {
         return deadline;
     }
 
-    /** Returns the election timeout, within which an election or any other quorum operation should complete. */
+    /** Returns the current election timeout. Any quorum operation, including an election, should complete within it. */
     long timeout() {
         return Math.max(leaderTimeout.millis(), campaignTimeout.millis());
     }
@@ -113,7 +114,10 @@ final class ElectionHandler {
         resetTimer();
     }
 
-    /** Raises the leader timeout above an observed heartbeat gap, unless the gap is so long that it was a partition. */
+    /**
+     * Raises the election timeout after a long gap between heartbeats. The new timeout exceeds the gap. A gap long
+     * enough to suggest a partition is ignored.
+     */
     private void recordLeaderGap(long millis) {
         if (leaderTimeout.isWithinMax(millis)) {
             leaderTimeout.raiseTo(millis + millis / 2);
@@ -142,7 +146,7 @@ final class ElectionHandler {
         }
     }
 
-    /** Raises the leader timeout if the sender is a leader that this member wrongly considered dead. */
+    /** Raises the election timeout if the sender is a leader that was wrongly presumed dead. */
     void onMessageFrom(String from) {
         if (from.equals(suspectedLeader)) {
             suspectedLeader = null;
@@ -184,7 +188,10 @@ final class ElectionHandler {
         return core.configuration().voters().size() == 1 && core.isVoter();
     }
 
-    /** Campaigns immediately at the leader's request (section 3.10), overriding the leader lease on other members. */
+    /**
+     * Starts an election immediately at the leader's request (section 3.10). The vote requests override the leader
+     * lease on other members.
+     */
     void handleTimeoutNow() {
         if (core.isVoter() && core.role != Role.LEADER && !core.probation.isActive()) {
             campaign(false, true);
@@ -258,9 +265,9 @@ final class ElectionHandler {
     }
 
     /**
-     * Counts a vote response if it belongs to the current round, and drops it otherwise. Votes remain valid for their
-     * term even after this member has started a pre-vote for the next one; otherwise no leader could be elected when
-     * responses take longer than the timeout.
+     * Counts a vote response for the current election. Responses for other elections are dropped. Votes remain valid
+     * for their term even after this member has started a pre-vote for the next one; otherwise no leader could be
+     * elected when responses take longer than the timeout.
      */
     void handleVoteResponse(String from, VoteResponse response) {
         boolean preVote = response.pre();

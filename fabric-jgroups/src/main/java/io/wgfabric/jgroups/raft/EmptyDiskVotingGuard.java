@@ -30,12 +30,12 @@ final class EmptyDiskVotingGuard {
     private final RaftCore core;
     private final long token;
     private boolean active;
-    /** The current leader's term; {@code initialLeaderCommit} is that leader's commit index at first contact. */
+    /** The leader's term when {@code initialLeaderCommit} was recorded. That happens at first contact with a leader. */
     private long leaderTerm;
 
     private long initialLeaderCommit;
     private long readmitSentAt = Long.MIN_VALUE / 2;
-    /** The index of the no-op entry whose commit lets this member vote again, or 0 if there is none. */
+    /** The index of the no-op entry that must commit before this member votes again. 0 if there is none. */
     private long tokenIndex;
 
     EmptyDiskVotingGuard(RaftCore core, boolean active, long token) {
@@ -48,17 +48,23 @@ final class EmptyDiskVotingGuard {
         return active;
     }
 
-    /** Returns the heartbeat round to confirm to the leader, or no round while this member may not vote. */
+    /**
+     * Returns the heartbeat sequence number to acknowledge to the leader. This is {@code NO_ROUND} while this member
+     * may not vote.
+     */
     long roundToConfirm(long round) {
         return active ? RaftCore.NO_ROUND : round;
     }
 
-    /** Returns the log index to acknowledge to the leader: only the commit index while voting is suspended. */
+    /**
+     * Returns the log index to acknowledge to the leader. That is normally the match index, but it is the commit index
+     * while this member may not vote.
+     */
     long indexToAcknowledge(long matchIndex) {
         return active ? core.commitIndex : matchIndex;
     }
 
-    /** Records the commit index in the first request from the leader of the current term. */
+    /** Records the leader's commit index. Only the value from the first request of each term is kept. */
     void onLeaderCommit(long leaderCommit) {
         if (core.term != leaderTerm) {
             leaderTerm = core.term;
@@ -72,7 +78,10 @@ final class EmptyDiskVotingGuard {
         }
     }
 
-    /** Lets a new member vote, or asks the leader to readmit a voter that lost its disk. Called after each append. */
+    /**
+     * Tries to re-enable voting after a start with an empty disk. A new member may vote at once. An existing voter must
+     * ask the leader. Called after each append.
+     */
     void advance(String leader) {
         boolean configurationKnown = core.commitIndex >= initialLeaderCommit
                 && core.log.hasTerm(core.commitIndex)
@@ -88,7 +97,10 @@ final class EmptyDiskVotingGuard {
         }
     }
 
-    /** Lets this member vote again once the no-op entry that it requested is committed, persisted and unchanged. */
+    /**
+     * Restores this member's right to vote when that is safe. The no-op entry that it requested from the leader must be
+     * committed and on disk.
+     */
     void endStep() {
         if (active && tokenIndex > 0 && tokenIndex <= Math.min(core.commitIndex, core.persistedIndex)) {
             active = !(core.log.hasTerm(tokenIndex)

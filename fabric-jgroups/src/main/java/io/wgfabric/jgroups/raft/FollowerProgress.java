@@ -8,7 +8,7 @@ final class FollowerProgress {
     enum State {
         /** The leader sends one request at a time until it finds where the logs match. */
         PROBE,
-        /** The leader pipelines requests (dissertation section 10.2.1). */
+        /** The leader sends new entries without waiting for responses. See pipelining, dissertation section 10.2.1. */
         REPLICATE,
         /** The leader sends a snapshot, because the entries that the follower needs have been compacted. */
         SNAPSHOT
@@ -24,16 +24,22 @@ final class FollowerProgress {
     boolean probeSent;
     boolean heartbeatDue = true;
     long lastContact;
-    /** When the follower last confirmed this leader. A voter that lost its disk responds without confirming. */
+    /**
+     * The time when the follower last acknowledged this member as leader. Responses from a voter that lost its disk do
+     * not count.
+     */
     long confirmedAt;
     /** The latest heartbeat round that the follower has confirmed. */
     long confirmedRound;
-    /** The highest commit index sent to the follower, counting only entries that the follower could commit. */
+    /** The highest commit index sent to the follower. It never exceeds the index of the last entry sent. */
     long sentCommit;
-    /** The log index whose commit the follower is waiting for and must be told about immediately. */
+    /** The log index that the follower is waiting for. The leader notifies the follower when that index commits. */
     long awaitedIndex;
 
-    /** The index of the last no-op entry appended so that the follower can vote again after losing its disk. */
+    /**
+     * The index of the no-op entry that lets this follower vote again after losing its disk. If there are several, this
+     * is the last.
+     */
     long readmitIndex;
 
     SnapshotMeta snapshot = SnapshotMeta.NONE;

@@ -9,7 +9,10 @@ import java.io.ByteArrayOutputStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Handles log replication on a follower (dissertation sections 3.5 and 5.1), for messages of the current term. */
+/**
+ * Handles Raft log replication on a follower. It takes only messages of the current term (dissertation sections 3.5 and
+ * 5.1).
+ */
 final class FollowerRole {
 
     /** A partially received snapshot. Chunks of another snapshot or from another leader are never mixed in. */
@@ -85,7 +88,9 @@ final class FollowerRole {
         return core.log.hasTerm(index) && core.log.term(index) == term;
     }
 
-    /** Appends an entry unless the log has it, first truncating any conflicting uncommitted entries (section 3.5). */
+    /**
+     * Appends an entry that is not yet in the log. First truncates any conflicting uncommitted entries (section 3.5).
+     */
     private void appendIfAbsent(RaftEntry entry) {
         if (entry.index() <= core.log.lastIndex()) {
             if (!core.log.hasTerm(entry.index())) {
@@ -109,7 +114,9 @@ final class FollowerRole {
                 + " the voters, move its data directory aside and rejoin the cluster");
     }
 
-    /** Returns the last index at which this log may match the leader's, skipping the whole conflicting term. */
+    /**
+     * Returns the last index at which this log may match the leader's log. Skips all entries of the conflicting term.
+     */
     private long conflictHint(long previousIndex) {
         long index = Math.min(previousIndex, core.log.lastIndex());
         if (index < previousIndex) {
@@ -127,7 +134,7 @@ final class FollowerRole {
         acceptLeader(from);
         SnapshotMeta meta = request.meta();
         long round = core.probation.roundToConfirm(request.round());
-        if (request.meta().index() <= core.commitIndex) {
+        if (meta.index() <= core.commitIndex) {
             incoming = null;
             core.send(from, new AppendResponse(core.term, round, true, core.commitIndex, 0));
             return;

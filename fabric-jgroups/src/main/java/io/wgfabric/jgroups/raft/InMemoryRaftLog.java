@@ -3,7 +3,10 @@ package io.wgfabric.jgroups.raft;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The Raft log entries after a base index, in memory. Of the entry at the base index, only the term is known. */
+/**
+ * The in-memory part of the Raft log: all entries after {@code baseIndex}. Of the entry at the base index, only the
+ * term is known.
+ */
 final class InMemoryRaftLog {
     private long baseIndex;
     private long baseTerm;
@@ -27,7 +30,7 @@ final class InMemoryRaftLog {
         return entries.isEmpty() ? baseTerm : entries.get(entries.size() - 1).term();
     }
 
-    /** Returns whether the term at this index is known, which holds from the base index to the last index. */
+    /** Returns whether the Raft term at this log index is known. True from the base index to the last index. */
     boolean hasTerm(long index) {
         return index >= baseIndex && index <= lastIndex();
     }
@@ -55,7 +58,7 @@ final class InMemoryRaftLog {
         entries.subList((int) (index - baseIndex - 1), entries.size()).clear();
     }
 
-    /** Returns the lowest index such that the entries after it total at most this many bytes. */
+    /** Returns the last index to discard in order to shrink the log to at most {@code bytes}. */
     long indexRetaining(long bytes) {
         long remaining = bytes;
         long index = lastIndex();
@@ -66,7 +69,7 @@ final class InMemoryRaftLog {
         return index;
     }
 
-    /** Discards the entries up to and including this index, which becomes the base. */
+    /** Discards the log entries up to and including this index. The last discarded entry's term is kept. */
     void compactTo(long index) {
         if (index <= baseIndex) {
             return;
@@ -83,7 +86,10 @@ final class InMemoryRaftLog {
         baseTerm = term;
     }
 
-    /** Returns the entries starting at an index, within both limits, but at least one if any exists. */
+    /**
+     * Returns a batch of log entries starting at an index. The batch respects the count and size limits, except that
+     * its first entry may exceed {@code maxBytes}.
+     */
     List<RaftEntry> slice(long index, int maxEntries, long maxBytes) {
         List<RaftEntry> result = new ArrayList<>();
         long bytes = 0;

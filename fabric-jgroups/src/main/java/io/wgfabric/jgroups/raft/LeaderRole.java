@@ -64,7 +64,10 @@ final class LeaderRole {
         replicator.notifyOnCommit(proposal.from(), entry.index());
     }
 
-    /** Appends the no-op entry that lets a voter vote again after losing its disk; see {@link EmptyDiskVotingGuard}. */
+    /**
+     * Appends a no-op entry for a member that lost its data. The entry allows that member to vote again; see {@link
+     * EmptyDiskVotingGuard}.
+     */
     void handleReadmit(String member, long token) {
         FollowerProgress peer =
                 core.role == Role.LEADER && core.configuration().contains(member) ? replicator.peer(member) : null;
@@ -82,9 +85,9 @@ final class LeaderRole {
     }
 
     /**
-     * Steps down if the leader has lost contact with a quorum, so that clients retry elsewhere (section 6.2). It then
-     * campaigns immediately, which signals the members it can still reach that its lease has ended, so that they can
-     * elect a better connected leader.
+     * Steps down if the leader has lost contact with a quorum. Clients then retry elsewhere (section 6.2). The former
+     * leader campaigns immediately, which signals the members it can still reach that its lease has ended, so that they
+     * can elect a better connected leader.
      */
     private void checkQuorum() {
         SortedSet<String> active = replicator.confirmedWithin(2 * core.elections.timeout());
@@ -109,7 +112,10 @@ final class LeaderRole {
         }
     }
 
-    /** Commits the latest entry of the current term that a quorum of voters has persisted (section 3.6.2). */
+    /**
+     * Advances the commit index (section 3.6.2). It moves to the latest entry of the current term that a quorum of
+     * voters has persisted.
+     */
     private void advanceCommit() {
         VoterConfiguration configuration = core.configuration();
         if (configuration.isEmpty()) {

@@ -15,9 +15,12 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Replicates the leader's log to voters and connected learners (dissertation sections 3.5, 4.2.1, 5.1, 10.2). */
+/**
+ * Replicates the leader's log to voters and connected learners. See sections 3.5, 4.2.1, 5.1 and 10.2 of the Raft
+ * dissertation.
+ */
 final class LogReplicator {
-    /** The election timeouts without progress after which the leader stops retaining entries for a follower. */
+    /** How long the leader retains log entries for a stalled follower, in election timeouts. */
     private static final int STALLED_FOLLOWER_TIMEOUTS = 100;
 
     /** The number of election timeouts without a new log entry after which the leader counts as idle. */
@@ -34,7 +37,7 @@ final class LogReplicator {
     private boolean chunkDelivered;
     private long lastHeartbeat;
 
-    /** The last log index as of the previous tick; {@code lastAppendAt} is the time at which it last changed. */
+    /** The last log index at the previous timer tick. */
     private long lastIndex;
 
     private long lastAppendAt;
@@ -61,7 +64,7 @@ final class LogReplicator {
         peers.clear();
     }
 
-    /** Updates the tracked followers to the current voters and connected members, and forgets all others. */
+    /** Updates the leader's list of followers. It keeps exactly the voters and the connected members. */
     void syncPeers() {
         if (core.role != Role.LEADER) {
             return;
@@ -75,7 +78,7 @@ final class LogReplicator {
         }
     }
 
-    /** Resends the outstanding snapshot chunk to reconnected members at once, instead of waiting out the backoff. */
+    /** Resumes snapshot transfers to reconnected members. The unacknowledged chunk is resent without a backoff. */
     void onReconnected(Set<String> reconnected) {
         for (String id : reconnected) {
             FollowerProgress peer = peers.get(id);
@@ -143,12 +146,15 @@ final class LogReplicator {
         return core.now - snapshotProgressAt < STALLED_FOLLOWER_TIMEOUTS * core.settings.electionMillis();
     }
 
-    /** Returns the snapshot that must stay on disk even if newer ones exist, or null. */
+    /** Returns the snapshot that is being sent to followers, or null. It must stay on disk even if newer ones exist. */
     @Nullable SnapshotMeta pinnedSnapshot() {
         return isTransferActive() ? outgoingSnapshot.meta() : null;
     }
 
-    /** Returns the index after which log entries must be kept for followers that catch up from a snapshot. */
+    /**
+     * Returns the highest log index that compaction may discard. Later entries are kept for followers that are catching
+     * up from a snapshot.
+     */
     long retainAfterIndex() {
         long index =
                 chunkDelivered && isTransferActive() ? outgoingSnapshot.meta().index() : Long.MAX_VALUE;
@@ -161,7 +167,10 @@ final class LogReplicator {
         return index;
     }
 
-    /** Records that a member is waiting for this index, so that it learns of the commit before the next heartbeat. */
+    /**
+     * Records that a member is waiting for a log index to commit. The member is then notified without waiting for the
+     * next heartbeat.
+     */
     void notifyOnCommit(String id, long index) {
         FollowerProgress peer = peers.get(id);
         if (peer != null) {
@@ -190,7 +199,7 @@ final class LogReplicator {
         }
     }
 
-    /** Measures the time from a heartbeat to the response that completes its quorum. */
+    /** Records the time from sending a heartbeat until a quorum has responded. */
     private void measureRoundTrip(FollowerProgress peer) {
         if (timedRound > 0 && peer.confirmedRound >= timedRound) {
             SortedSet<String> responders = confirmedRound(timedRound);

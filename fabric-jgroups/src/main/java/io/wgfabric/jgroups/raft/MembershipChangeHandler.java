@@ -43,7 +43,10 @@ final class MembershipChangeHandler {
         }
     }
 
-    /** Returns whether a learner has all entries that the leader had one election timeout ago (section 4.2.1). */
+    /**
+     * Returns whether a learner has caught up with the leader. It must have all entries that the leader had one
+     * election timeout ago (section 4.2.1).
+     */
     private boolean isCaughtUp(String member) {
         FollowerProgress peer = core.leaderRole.replicator.peer(member);
         return peer != null

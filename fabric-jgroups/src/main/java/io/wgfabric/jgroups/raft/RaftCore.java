@@ -18,9 +18,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pure Raft state machine of one member: it takes events and the current time, and returns {@link RaftEffects}. Not
- * thread-safe; a single thread owns the term, vote, role and log. The caller must execute all effects of a step before
- * the next step, and stop permanently if it cannot.
+ * The Raft algorithm for one member, free of side effects. It takes events and the current time, and returns {@link
+ * RaftEffects}. Not thread-safe; a single thread owns the term, vote, role and log. The caller must execute all effects
+ * of a step before the next step, and stop permanently if it cannot.
  *
  * <p>An exception means that a safety invariant would be violated, such as a conflict below the commit index; the
  * member must halt.
@@ -35,7 +35,10 @@ public final class RaftCore {
         LEADER
     }
 
-    /** The heartbeat round number that never confirms leadership, because it precedes a leader's first round. */
+    /**
+     * The sequence number that precedes a leader's first round of heartbeats. It means "no round" and never confirms
+     * leadership.
+     */
     static final long NO_ROUND = 0;
 
     final String self;
@@ -46,12 +49,15 @@ public final class RaftCore {
     final LeaderRole leaderRole;
     final FollowerRole followerRole;
 
-    /** The voter configurations by the log index at which each takes effect, starting with the snapshot's. */
+    /** The voter configurations, keyed by the log index at which each takes effect. The first is from the snapshot. */
     final TreeMap<Long, VoterConfiguration> configurations = new TreeMap<>();
 
     Role role = Role.FOLLOWER;
     long term;
-    /** The last term in which this member may have been the leader before its most recent restart. */
+    /**
+     * The Raft term in which this member last started. Before that restart, the member may have been the leader in any
+     * term up to this one.
+     */
     private long startTerm;
 
     @Nullable String vote;
@@ -72,7 +78,7 @@ public final class RaftCore {
 
     /** The last index known to be on the local disk. */
     long persistedIndex;
-    /** The last index passed to the caller for writing. */
+    /** The index of the last log entry handed to the caller to write to disk. */
     private long flushedIndex;
     /** The last committed index passed to the caller for applying. */
     private long deliveredIndex;
@@ -128,9 +134,9 @@ public final class RaftCore {
     }
 
     /**
-     * Advances the logical clock by at most one heartbeat interval. A paused process (CPU starvation, slow disk,
-     * suspended VM) cannot receive messages, so a longer gap is no evidence that other members have failed. With fixed
-     * timing, the full gap counts.
+     * Advances the clock that drives Raft timeouts. Adds the elapsed time, capped at one heartbeat interval. A paused
+     * process (CPU starvation, slow disk, suspended VM) cannot receive messages, so a longer gap is no evidence that
+     * other members have failed. With fixed timing, the full gap counts.
      */
     private void advanceClock(long nowMillis) {
         long elapsed = clockStarted ? Math.max(0, nowMillis - lastClockMillis) : 0;
@@ -280,11 +286,14 @@ public final class RaftCore {
         trackConfiguration(entry);
     }
 
-    /** Truncates a conflicting log suffix and reverts the configurations in it (section 4.1). */
+    /**
+     * Deletes the log entries from {@code index} onward. Reverts any membership changes in those conflicting entries
+     * (section 4.1).
+     */
     void truncateFrom(long index) {
         if (index <= commitIndex) {
             throw new IllegalStateException("log conflict at index " + index + ", at or below commit index "
-                    + commitIndex + ": this member's data belongs to a different history of the cluster");
+                    + commitIndex + ": this member's committed entries differ from the leader's log");
         }
         log.truncateFrom(index);
         configurations.tailMap(index, true).clear();
@@ -292,7 +301,10 @@ public final class RaftCore {
         flushedIndex = Math.min(flushedIndex, index - 1);
     }
 
-    /** Records a configuration entry, which takes effect as soon as it is in the log (section 4.1). */
+    /**
+     * Records the Raft membership change in a log entry, if any. The change takes effect as soon as it is in the log
+     * (Raft dissertation, section 4.1).
+     */
     private void trackConfiguration(RaftEntry entry) {
         if (entry.kind() == RaftEntry.Kind.CONFIGURATION) {
             configurations.put(entry.index(), VoterConfiguration.decode(entry.data()));

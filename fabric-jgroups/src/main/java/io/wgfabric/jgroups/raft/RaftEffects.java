@@ -36,7 +36,10 @@ public final class RaftEffects {
     /** The reason why the core rejected a request. The codes are part of the wire format and must not change. */
     public enum RejectReason {
         NOT_LEADER(1),
-        /** The leader is new, or is changing the membership or transferring leadership. */
+        /**
+         * The leader is temporarily busy. It was just elected, is changing the membership, or is transferring
+         * leadership.
+         */
         BUSY(2),
         /** The learner has not caught up or is not connected. */
         NOT_READY(3),
@@ -74,7 +77,10 @@ public final class RaftEffects {
         return install;
     }
 
-    /** Returns the leader's append requests, which may be sent before its own log write completes (section 10.2.1). */
+    /**
+     * Returns the leader's append requests. They may be sent before the leader's own log write completes (section
+     * 10.2.1).
+     */
     public List<OutboundMessage> earlyMessages() {
         return earlyMessages;
     }
@@ -92,7 +98,7 @@ public final class RaftEffects {
         return chunks;
     }
 
-    /** Returns the snapshot being sent to followers, which must be kept on disk. Pin it before reading chunks. */
+    /** Returns the snapshot that is being sent to followers. It must stay on disk; pin it before reading chunks. */
     public @Nullable SnapshotMeta pinnedSnapshot() {
         return pinnedSnapshot;
     }

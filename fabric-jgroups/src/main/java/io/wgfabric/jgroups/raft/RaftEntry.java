@@ -16,7 +16,7 @@ public record RaftEntry(long index, long term, Kind kind, long origin, long requ
         NOOP(0),
         COMMAND(1),
         CONFIGURATION(2),
-        /** An internal command of the jgroups-raft library, stored only through that library's log interface. */
+        /** An internal command of the jgroups-raft library. It is stored only through that library's log interface. */
         INTERNAL(3);
 
         private final int code;

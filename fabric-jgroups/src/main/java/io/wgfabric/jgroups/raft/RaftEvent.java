@@ -23,7 +23,7 @@ public sealed interface RaftEvent {
     /** A request for the index that a linearizable read must wait for (section 6.4). */
     record ReadIndexRequest(String from, Object token) implements RaftEvent {}
 
-    /** A request to transfer leadership to the target, or to the most up-to-date voter if the target is null. */
+    /** A request to transfer leadership to {@code target}. A null target means the most up-to-date voter. */
     record TransferLeadership(@Nullable String target) implements RaftEvent {}
 
     /** The set of connected members has changed. It is only a hint and is never used for a quorum. */

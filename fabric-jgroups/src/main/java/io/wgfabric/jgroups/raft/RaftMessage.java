@@ -16,7 +16,10 @@ public sealed interface RaftMessage {
     record VoteRequest(long term, boolean pre, boolean transfer, long lastIndex, long lastTerm)
             implements RaftMessage {}
 
-    /** Answers a {@link VoteRequest} with the voter's term or, for a granted pre-vote, the requested term. */
+    /**
+     * The response to a {@link VoteRequest}. {@code term} is the voter's term, except that a granted pre-vote carries
+     * the requested term.
+     */
     record VoteResponse(long term, boolean pre, boolean granted) implements RaftMessage {}
 
     /**
@@ -44,12 +47,16 @@ public sealed interface RaftMessage {
     record SnapshotRequest(long term, long round, SnapshotMeta meta, long size, int checksum, long offset, byte[] data)
             implements RaftMessage {}
 
-    /** Acknowledges a snapshot chunk other than the last; {@code offset} is that of the next expected chunk. */
+    /**
+     * Acknowledges a snapshot chunk. It is not sent for the last chunk. {@code offset} is the start of the next
+     * expected chunk.
+     */
     record SnapshotResponse(long term, long round, long index, long offset) implements RaftMessage {}
 
     /**
-     * Asks the leader to append a no-op entry, so that a voter that lost its disk can safely vote again. The entry
-     * carries the token as its origin, so that the voter can observe a commit that happened after its data loss.
+     * A request for permission to vote again, sent by a voter that lost its disk. The leader appends a no-op entry with
+     * the token as its origin. The voter can thus observe a commit that happened after its data loss, which makes
+     * voting safe.
      */
     record ReadmitRequest(long term, long token) implements RaftMessage {}
 

@@ -37,12 +37,15 @@ public record RaftSettings(
         }
     }
 
-    /** Returns settings with an election timeout that adapts between 300 ms and 2.4 s, and 60 ms heartbeats. */
+    /**
+     * Returns the default settings. The election timeout adapts between 300 ms and 2.4 s. The heartbeat interval is 60
+     * ms.
+     */
     public static RaftSettings defaults() {
         return new RaftSettings(300, 3, 60, 4096, 512 << 10, 32, 64 << 20, 1 << 30);
     }
 
-    /** Returns the heartbeat interval of an idle leader: the longest allowed, unless the timing is fixed. */
+    /** Returns the heartbeat interval that the leader uses while it has nothing to replicate. */
     long idleHeartbeatMillis() {
         return electionDoublings == 0 ? heartbeatMillis : electionMillis / MIN_HEARTBEATS_PER_TIMEOUT;
     }

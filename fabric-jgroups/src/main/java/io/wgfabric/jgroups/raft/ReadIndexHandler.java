@@ -24,12 +24,12 @@ final class ReadIndexHandler {
         this.core = core;
     }
 
-    /** Returns the sequence number of the current heartbeat round, which followers echo to confirm the leader. */
+    /** Returns the sequence number of the current heartbeat round. Followers echo it to confirm the leader. */
     long round() {
         return round;
     }
 
-    /** Starts a new heartbeat round for which no read is waiting, and returns its sequence number. */
+    /** Starts a new round of Raft heartbeats. Returns its sequence number. The round serves no read request. */
     long nextRound() {
         return ++round;
     }

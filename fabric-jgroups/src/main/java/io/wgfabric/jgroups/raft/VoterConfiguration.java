@@ -22,7 +22,7 @@ public record VoterConfiguration(SortedSet<String> voters) {
 
     public VoterConfiguration {
         if (voters.size() > MAX_VOTERS) {
-            throw new IllegalArgumentException("a configuration can have at most " + MAX_VOTERS + " voters");
+            throw new IllegalArgumentException("a Raft cluster can have at most " + MAX_VOTERS + " voters");
         }
         voters = Collections.unmodifiableSortedSet(new TreeSet<>(voters));
     }
@@ -67,7 +67,10 @@ public record VoterConfiguration(SortedSet<String> voters) {
         return new VoterConfiguration(updated);
     }
 
-    /** Encodes the version (1 byte), the count (1 byte), and each voter's length (2 bytes) and UTF-8 ID. */
+    /**
+     * Serializes this configuration. The format is the version (1 byte), the voter count (1 byte), and for each voter
+     * the ID's length (2 bytes) and the ID in UTF-8.
+     */
     public byte[] encode() {
         int size = 2;
         for (String voter : voters) {

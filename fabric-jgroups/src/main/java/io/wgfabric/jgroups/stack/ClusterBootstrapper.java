@@ -10,12 +10,27 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/** Bootstraps a new cluster and maintains its random ID, which tells apart clusters that have the same name. */
-record ClusterBootstrapper(String self, RaftConnectionManager connections, RaftStorage storage, Executor diskExecutor) {
+/**
+ * Bootstraps a new Raft cluster. It also maintains the cluster's random ID, which distinguishes clusters that have the
+ * same name.
+ */
+final class ClusterBootstrapper {
     private static final System.Logger LOG = System.getLogger(ClusterBootstrapper.class.getName());
 
-    /** How long a bootstrapping member waits for responses from members that may already have a cluster. */
+    /** How long a member looks for an existing cluster before bootstrapping a new one. */
     private static final long BOOTSTRAP_DISCOVERY_MILLIS = 3000;
+
+    private final String self;
+    private final RaftConnectionManager connections;
+    private final RaftStorage storage;
+    private final Executor diskExecutor;
+
+    ClusterBootstrapper(String self, RaftConnectionManager connections, RaftStorage storage, Executor diskExecutor) {
+        this.self = self;
+        this.connections = connections;
+        this.storage = storage;
+        this.diskExecutor = diskExecutor;
+    }
 
     /**
      * Bootstraps a new cluster unless another member already has one. In that case this member has lost its data or was
@@ -33,7 +48,7 @@ record ClusterBootstrapper(String self, RaftConnectionManager connections, RaftS
         }
     }
 
-    /** Generates the cluster's random ID if there is none and this member, as the only voter, created the cluster. */
+    /** Assigns a random ID to a new cluster. Does nothing unless this member is the only voter and has no stored ID. */
     void assignBootstrapId(WriteAheadLog wal, VoterConfiguration configuration) throws IOException {
         if (wal.bootstrapId() == 0 && configuration.equals(VoterConfiguration.of(List.of(self)))) {
             long bootstrapId = new SecureRandom().nextLong() | 1;
@@ -42,7 +57,10 @@ record ClusterBootstrapper(String self, RaftConnectionManager connections, RaftS
         }
     }
 
-    /** Copies the cluster's random ID from a connected member if it is unknown, and persists it in the background. */
+    /**
+     * Learns the cluster's random ID from a connected member. Saves the ID asynchronously. Does nothing if the ID is
+     * already known.
+     */
     void adoptBootstrapId() {
         if (connections.bootstrapId() == 0) {
             connections.connected().stream()

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class FabricRaftProtocol extends RAFT {
     private static final System.Logger LOG = System.getLogger(FabricRaftProtocol.class.getName());
 
-    /** The operations to which RAFT's public methods delegate. */
+    /** The Raft implementation behind the jgroups-raft {@code RAFT} API. */
     public interface Backend {
         RaftMemberStatus status();
 
@@ -58,7 +58,7 @@ public final class FabricRaftProtocol extends RAFT {
         raftId(self);
     }
 
-    /** Starts this protocol without calling the superclass, which would open its own log and start a thread. */
+    /** Marks this protocol as running. Skips the superclass, which would open its own log and start a thread. */
     @Override
     public void start() {
         running = true;
@@ -117,7 +117,7 @@ public final class FabricRaftProtocol extends RAFT {
         return this;
     }
 
-    /** Notifies role listeners of a changed role, reporting candidates as followers. Not thread-safe. */
+    /** Notifies listeners if the Raft role has changed. Candidates are reported as followers. Not thread-safe. */
     void publishRoleChange() {
         Role currentRole = switch (backend.status().role()) {
             case LEADER -> Role.Leader;
@@ -219,12 +219,13 @@ public final class FabricRaftProtocol extends RAFT {
             byte[] buffer, int offset, int length, boolean internal, @Nullable Options options) {
         if (internal) {
             return CompletableFuture.failedFuture(new UnsupportedOperationException(
-                    "internal commands are not supported; use addServer or removeServer"));
+                    "setAsync does not support internal=true; to change the Raft membership, "
+                            + "use addServer or removeServer"));
         }
         return setAsync(buffer, offset, length, options);
     }
 
-    /** Performs a read by appending it to the Raft log, because jgroups-raft's read path skips the quorum check. */
+    /** Performs a read through the Raft log. The read path of jgroups-raft would skip the quorum check. */
     @Override
     public CompletableFuture<byte[]> getAsync(byte[] buffer, int offset, int length, @Nullable Options options) {
         return setAsync(buffer, offset, length, options);

@@ -32,7 +32,7 @@ final class JGroupsMessageFilter {
             (short) 82, // UNICAST3
             (short) 94); // VERIFY_SUSPECT2
 
-    /** The JGroups class ID of a list of missing sequence numbers, which is an allowed object payload. */
+    /** The JGroups class ID of {@code SeqnoList}. This filter allows that class as an object payload. */
     private static final short SEQNO_LIST = 15;
 
     private static final Set<Short> DIGESTS = Set.of((short) 9, (short) 10);

@@ -5,9 +5,17 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** Implements the operations of the jgroups-raft {@code RAFT} API by delegating to a {@link RaftNode}. */
-record JGroupsRaftApiAdapter(RaftNode node, RaftEngine engine) implements FabricRaftProtocol.Backend {
+final class JGroupsRaftApiAdapter implements FabricRaftProtocol.Backend {
     private static final byte[] EMPTY_RESULT = {};
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+
+    private final RaftNode node;
+    private final RaftEngine engine;
+
+    JGroupsRaftApiAdapter(RaftNode node, RaftEngine engine) {
+        this.node = node;
+        this.engine = engine;
+    }
 
     @Override
     public RaftMemberStatus status() {

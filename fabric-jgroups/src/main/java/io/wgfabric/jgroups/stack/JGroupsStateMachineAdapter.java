@@ -12,11 +12,17 @@ import org.jgroups.raft.StateMachine;
  * Adapts a jgroups-raft state machine to a {@link ReplicatedStateMachine}. An exception from the state machine halts the member;
  * upstream jgroups-raft reports it and continues, which lets the replica diverge permanently.
  */
-public record JGroupsStateMachineAdapter(StateMachine machine) implements ReplicatedStateMachine {
+public final class JGroupsStateMachineAdapter implements ReplicatedStateMachine {
     private static final System.Logger LOG = System.getLogger(JGroupsStateMachineAdapter.class.getName());
 
-    /** The sentinel for a null result, which the log cannot carry. */
+    /** A placeholder for a null state machine result. The replicated log requires a byte array. */
     static final byte[] NULL_RESULT = {};
+
+    private final StateMachine machine;
+
+    public JGroupsStateMachineAdapter(StateMachine machine) {
+        this.machine = machine;
+    }
 
     @Override
     public byte[] apply(long index, byte[] command) {
@@ -28,7 +34,7 @@ public record JGroupsStateMachineAdapter(StateMachine machine) implements Replic
         }
     }
 
-    /** Serializes the state eagerly, because the next command will modify it. */
+    /** Serializes the state immediately. This cannot be deferred, because the next command will modify the state. */
     @Override
     public Supplier<byte[]> snapshot() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -52,6 +58,6 @@ public record JGroupsStateMachineAdapter(StateMachine machine) implements Replic
     @Override
     public void onHalt(Throwable cause) {
         String type = machine.getClass().getName();
-        LOG.log(System.Logger.Level.ERROR, "Member halted; no more commands will be applied to {0}", type);
+        LOG.log(System.Logger.Level.ERROR, "Raft member halted; state machine {0} will receive no more commands", type);
     }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class JGroupsTransport extends TP {
     /** The maximum number of queued inbound messages. Further messages are dropped, and JGroups retransmits them. */
     private static final int MAX_QUEUED_MESSAGES = 4096;
-    /** The maximum message size, far above what any JGroups protocol sends at once. */
+    /** The maximum message size. It is far above what any JGroups protocol sends at once. */
     private static final int MAX_MESSAGE_BYTES = 128 << 10;
 
     /** The authenticated sender of the message that the current thread is processing. */
@@ -38,7 +38,7 @@ public final class JGroupsTransport extends TP {
     private final MemberAddress self;
     private final Sender sender;
     private final RaftMemberAuthorizer authorizer;
-    /** Processes JGroups messages on a separate thread, so that they cannot delay other traffic. */
+    /** The executor for incoming JGroups messages. A separate thread keeps them from delaying other traffic. */
     private final ThreadPoolExecutor receiveExecutor;
 
     JGroupsTransport(String self, Sender sender, RaftMemberAuthorizer authorizer) {

@@ -23,7 +23,10 @@ final class LeaderRequestTracker {
     private static final long READ_RETRY_NANOS = 250_000_000;
     private static final long CHANGE_RETRY_NANOS = 4 * RETRY_NANOS;
 
-    /** The member and request ID to which the result of a query is sent. Used as the token in Raft core events. */
+    /**
+     * The destination for the result of a read or membership change. It consists of the requesting member and its
+     * request ID. Used as the token in Raft core events.
+     */
     record ReplyAddress(String member, long requestId) {}
 
     private final String self;
@@ -37,7 +40,7 @@ final class LeaderRequestTracker {
     private volatile @Nullable String leader;
     private volatile long appliedIndex;
 
-    /** Creates a tracker whose request IDs follow {@code initialId}, which must differ after every restart. */
+    /** Creates a request tracker. Request IDs start after {@code initialId}, which must differ on every restart. */
     LeaderRequestTracker(
             String self,
             long initialId,
@@ -55,7 +58,9 @@ final class LeaderRequestTracker {
         this.nanoClock = nanoClock;
     }
 
-    /** Sends a query to the leader, or throws {@link ReplicatedLogException} if too many are pending. */
+    /**
+     * Sends a read or membership change to the leader. Throws {@link ReplicatedLogException} if too many are pending.
+     */
     PendingLeaderRequest submit(PendingLeaderRequest.Kind kind, String member, Duration timeout) {
         if (pending.size() >= maxPending) {
             throw new ReplicatedLogException(
@@ -88,7 +93,10 @@ final class LeaderRequestTracker {
         }
     }
 
-    /** Passes a local or remote query to the local core. Returns false if the mailbox is full. */
+    /**
+     * Queues a read or membership change request for this member's {@code RaftCore}. Returns false if the mailbox is
+     * full.
+     */
     boolean handleRequest(String from, RaftFrame.QueryRequest request) {
         ReplyAddress token = new ReplyAddress(from, request.requestId());
         RaftEvent event = switch (request.kind()) {
@@ -99,7 +107,7 @@ final class LeaderRequestTracker {
         return mailbox.offer(event);
     }
 
-    /** Routes a result from the local core to the member that requested it. */
+    /** Sends the result of a read or membership change to the member that requested it. */
     void onResult(RaftEffects.QueryResult result) {
         if (!(result.token() instanceof ReplyAddress requester)) {
             return;
@@ -156,7 +164,7 @@ final class LeaderRequestTracker {
         }
     }
 
-    /** Fails expired queries and retries the others when they are due. */
+    /** Checks the timers of pending requests to the leader. Fails expired requests and resends those that are due. */
     void tick(long now) {
         for (PendingLeaderRequest query : pending.values()) {
             if (query.deadlineNanos - now <= 0) {
@@ -177,7 +185,10 @@ final class LeaderRequestTracker {
         fail(query, new ReplicatedLogException(query.hasNoEffect() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN, message));
     }
 
-    /** Fails the pending reads, and the membership changes that were never sent to a leader. */
+    /**
+     * Fails the pending requests that cannot have taken effect. These are reads, and membership changes that were never
+     * sent to a leader.
+     */
     void rejectIfNoEffect(ReplicatedLogException cause) {
         for (PendingLeaderRequest query : pending.values()) {
             if (query.index < 0 && query.hasNoEffect()) {

@@ -28,7 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogApplier implements Runnable {
     private static final System.Logger LOG = System.getLogger(LogApplier.class.getName());
-    /** The factor by which the log may exceed the snapshot thresholds while an older snapshot is being sent. */
+    /**
+     * The multiplier for the log size that triggers a snapshot. It applies only while an older snapshot is being sent.
+     */
     private static final int MAX_DEFERRAL_FACTOR = 4;
 
     /** The maximum size of entries queued for applying. Only entries already in flight can exceed it. */
@@ -58,7 +60,7 @@ public final class LogApplier implements Runnable {
 
     private long retryAt;
 
-    /** Creates an applier that calls {@code onFatalError} if an error leaves the replica in an unknown state. */
+    /** Creates a log applier. It calls {@code onFatalError} if an error leaves the replica in an unknown state. */
     public LogApplier(
             ReplicatedStateMachine replica,
             RaftProposalTracker proposals,
@@ -173,7 +175,8 @@ public final class LogApplier implements Runnable {
 
     private void apply(RaftEntry entry) {
         if (entry.index() != appliedIndex + 1) {
-            throw new IllegalStateException("cannot apply entry " + entry.index() + " after index " + appliedIndex);
+            throw new IllegalStateException("cannot apply Raft log entry " + entry.index()
+                    + " out of order: the last applied entry is " + appliedIndex);
         }
         if (entry.term() > appliedTerm) {
             appliedTerm = entry.term();

@@ -47,7 +47,7 @@ public final class MemberAddress implements PhysicalAddress, Constructable<Membe
         return member;
     }
 
-    /** Returns the loopback address as a placeholder; this address must never be dialed directly. */
+    /** Returns the loopback address as a placeholder. Never connect to it. */
     @Override
     public InetAddress getIpAddress() {
         return InetAddress.getLoopbackAddress();

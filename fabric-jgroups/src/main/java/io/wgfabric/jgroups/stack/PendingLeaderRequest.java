@@ -3,10 +3,13 @@ package io.wgfabric.jgroups.stack;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** An idempotent linearizable read or membership change that is resent to the Raft leader until it responds. */
+/**
+ * A linearizable read or membership change that awaits the Raft leader's response. It is idempotent and is resent until
+ * then.
+ */
 public final class PendingLeaderRequest {
 
-    /** The type of a query. The codes are part of the wire format and must not change. */
+    /** The type of a request to the Raft leader. The codes are part of the wire format and must not change. */
     public enum Kind {
         READ(1),
         ADD_VOTER(2),
@@ -30,10 +33,13 @@ public final class PendingLeaderRequest {
     final CompletableFuture<Void> future = new CompletableFuture<>();
 
     volatile long nextAttemptNanos;
-    /** The log index that must be applied locally before the query completes, or -1 until the leader responds. */
+    /**
+     * The log index that this request waits for. The request completes once that index is applied locally. It is -1
+     * until the leader responds.
+     */
     volatile long index = -1;
 
-    /** Whether a leader may have received the query. */
+    /** Whether this request has been sent. If so, a leader may have received it. */
     volatile boolean sent;
 
     volatile @Nullable String lastRejection;
@@ -45,7 +51,7 @@ public final class PendingLeaderRequest {
         this.deadlineNanos = deadlineNanos;
     }
 
-    /** Returns whether this query cannot have changed the cluster, because it is a read or was never sent. */
+    /** Returns whether this request cannot have changed the cluster. True for reads and unsent requests. */
     boolean hasNoEffect() {
         return kind == Kind.READ || !sent;
     }

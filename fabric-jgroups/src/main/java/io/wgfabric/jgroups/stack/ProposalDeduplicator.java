@@ -4,15 +4,17 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Deduplicates the commands that followers forward to this leader, so that each attempt is proposed only once.
- * Duplicates occur because the network may repeat a message and because followers resend commands that may have been
- * lost. Thread-safe.
+ * Deduplicates the commands that followers forward to this leader. Duplicates occur because the network may repeat a
+ * message and because followers resend commands that may have been lost. Thread-safe.
  */
 final class ProposalDeduplicator {
-    /** The number of forwarded commands to remember, which exceeds what a member can have in flight. */
+    /**
+     * The number of forwarded commands remembered for duplicate detection. It exceeds the number that a member can have
+     * in flight.
+     */
     static final int CAPACITY = 1 << 16;
 
-    /** Identifies a command across all its attempts. */
+    /** Identifies a forwarded command; all retries of the command have the same key. */
     private record ProposalKey(long origin, long requestId) {}
 
     private static final class LatestAttempt {

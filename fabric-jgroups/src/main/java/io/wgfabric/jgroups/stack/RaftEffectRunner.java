@@ -10,10 +10,20 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Performs the disk writes and message sends that the Raft core requests, syncing before it acknowledges. No further
+ * Performs the disk and network I/O that the Raft core requests. It syncs writes before acknowledging them. No further
  * effects may be executed after an exception. Not thread-safe.
  */
-public record RaftEffectRunner(WriteAheadLog wal, int chunkBytes, Callbacks callbacks) {
+public final class RaftEffectRunner {
+
+    private final WriteAheadLog wal;
+    private final int chunkBytes;
+    private final Callbacks callbacks;
+
+    public RaftEffectRunner(WriteAheadLog wal, int chunkBytes, Callbacks callbacks) {
+        this.wal = wal;
+        this.chunkBytes = chunkBytes;
+        this.callbacks = callbacks;
+    }
 
     /** Receives the Raft core's outputs other than disk writes, such as messages and committed entries. */
     public interface Callbacks {
@@ -22,7 +32,7 @@ public record RaftEffectRunner(WriteAheadLog wal, int chunkBytes, Callbacks call
 
         void install(SnapshotMeta meta, byte[] state);
 
-        /** Called when the Raft core's state may have changed, before entries and results are delivered. */
+        /** Called when the Raft state may have changed. It runs before committed entries and results are delivered. */
         void onStateChanged();
 
         void onCommitted(List<RaftEntry> entries);
@@ -32,7 +42,9 @@ public record RaftEffectRunner(WriteAheadLog wal, int chunkBytes, Callbacks call
         void onQueryResult(RaftEffects.QueryResult result);
     }
 
-    /** Executes a Raft step's effects in order, and returns the last log index written, or 0 if none was. */
+    /**
+     * Performs the I/O that the Raft core requested, in order. Returns the last log index written, or 0 if none was.
+     */
     public long execute(RaftEffects effects, long commitIndex) throws IOException {
         RaftEffects.SnapshotInstall install = effects.install();
         if (install != null) {

@@ -22,8 +22,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@code raft} thread, which owns the core and the on-disk log, and the {@code apply} thread, which owns the
- * replica. Its state may be read at any time, from any thread; the caller serializes startup and {@link #join}.
+ * Runs a member's two threads: {@code raft} for the protocol and the on-disk log, and {@code apply} for the state
+ * machine. Its state may be read at any time, from any thread; the caller serializes startup and {@link #join}.
  */
 final class RaftEngine {
     private final String self;
@@ -59,7 +59,10 @@ final class RaftEngine {
         return new RaftCore(self, settings, random::nextLong, storage.persistentState());
     }
 
-    /** Restores the replica from the snapshot and the committed entries, then starts both threads. */
+    /**
+     * Starts the Raft thread and the state machine thread. First restores the replica from the snapshot and the
+     * committed entries.
+     */
     void start(
             RaftCore core,
             WriteAheadLog storage,
@@ -106,7 +109,7 @@ final class RaftEngine {
         return raftLoop == null ? null : raftLoop.publishedState();
     }
 
-    /** Returns the time after which an unresponsive member is considered dead: two election timeouts. */
+    /** Returns the time after which an unresponsive member is considered dead. It equals two election timeouts. */
     long keepaliveTimeoutMillis() {
         RaftLoop.RaftCoreStatus state = publishedState();
         return 2 * (state == null ? settings.electionMillis() : state.electionMillis());
@@ -121,7 +124,7 @@ final class RaftEngine {
         LogApplier logApplier = applier;
         if (logApplier == null || halted) {
             return CompletableFuture.failedFuture(
-                    new ReplicatedLogException(Outcome.NOT_APPLIED, "this member is not running"));
+                    new ReplicatedLogException(Outcome.NOT_APPLIED, "this Raft member is not running"));
         }
         return logApplier.submitSnapshot();
     }

@@ -51,7 +51,7 @@ final class RaftExecutors {
         return snapshotExecutor;
     }
 
-    /** Runs a caller's callback on the callback thread, so that it cannot block Raft processing. */
+    /** Runs a callback on the dedicated callback thread. This keeps callbacks from blocking Raft processing. */
     void runCallback(Runnable task) {
         try {
             callbackExecutor.execute(task);
@@ -60,7 +60,7 @@ final class RaftExecutors {
         }
     }
 
-    /** Runs a task periodically until it returns false; {@link #scheduleTick} restarts it. */
+    /** Runs a task periodically until the task returns false. {@link #scheduleTick} restarts the task. */
     void startTicking(long millis, BooleanSupplier onTick) {
         tickMillis = millis;
         tick = () -> {

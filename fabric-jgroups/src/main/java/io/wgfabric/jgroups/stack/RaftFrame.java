@@ -26,7 +26,9 @@ public sealed interface RaftFrame {
     /** A read or membership change request sent to the leader. */
     record QueryRequest(long requestId, PendingLeaderRequest.Kind kind, String member) implements RaftFrame {}
 
-    /** The response to a {@link QueryRequest}: either the index to wait for or a rejection reason. */
+    /**
+     * The leader's response to a {@link QueryRequest}. It has either the log index to wait for or a rejection reason.
+     */
     record QueryResponse(long requestId, @Nullable RejectReason rejectReason, long index) implements RaftFrame {}
 
     /** An application payload with best-effort delivery. */

@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
     private static final System.Logger LOG = System.getLogger(RaftLoop.class.getName());
-    /** The snapshot chunk size, small enough for heartbeats to interleave with chunks on a slow link. */
+    /** The size of a snapshot chunk. It is small enough for heartbeats to pass between chunks on a slow link. */
     private static final int CHUNK_BYTES = 1 << 18;
 
-    /** An immutable copy of the Raft core's state for other threads, published before entries are applied. */
+    /** An immutable copy of the Raft state for other threads to read. It is published before entries are applied. */
     record RaftCoreStatus(
             RaftCore.Role role,
             @Nullable String leader,
@@ -190,7 +190,7 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
                 core.electionMillis());
     }
 
-    /** Publishes the core's state before the step's entries are applied or its results are delivered. */
+    /** Publishes the new Raft status to other threads. This precedes applying entries and returning results. */
     @Override
     public void onStateChanged() {
         RaftCoreStatus previous = publishedState;

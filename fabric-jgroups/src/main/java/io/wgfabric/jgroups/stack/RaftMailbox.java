@@ -59,7 +59,7 @@ public final class RaftMailbox {
         queue.drainTo(batch, MAX_BATCH_SIZE);
     }
 
-    /** Waits for an event, then removes up to one batch. */
+    /** Waits for an event, then moves up to {@link #MAX_BATCH_SIZE} queued events into {@code batch}. */
     void take(List<RaftEvent> batch, long timeoutMillis) throws InterruptedException {
         @Nullable RaftEvent first = queue.poll(timeoutMillis, TimeUnit.MILLISECONDS);
         if (first != null) {

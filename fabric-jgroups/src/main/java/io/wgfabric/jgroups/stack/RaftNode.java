@@ -33,7 +33,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
     private static final System.Logger LOG = System.getLogger(RaftNode.class.getName());
     private static final long TIMER_MILLIS = 10;
 
-    /** How long to wait for other members before joining the JGroups channel, to avoid a single-member view. */
+    /** How long to wait for other members before joining the JGroups channel. Waiting avoids a one-member group. */
     private static final long VIEW_DISCOVERY_MILLIS = 500;
 
     private final String group;
@@ -121,7 +121,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
 
     public synchronized void start(ReplicatedStateMachine target) {
         if (started || closed) {
-            throw new IllegalStateException("the log has already been started or closed");
+            throw new IllegalStateException("cannot start the Raft log: it was already started or closed");
         }
         started = true;
         replica = target;
@@ -152,7 +152,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         engine.start(core, wal, target, proposals, this::send);
     }
 
-    /** Runs one timer tick and returns whether another is needed. */
+    /** Runs this member's periodic tasks once. Returns whether another run is needed. */
     private boolean tick() {
         proposals.tick();
         connectivity.sendIfPending();

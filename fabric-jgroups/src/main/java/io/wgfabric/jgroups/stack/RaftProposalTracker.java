@@ -17,13 +17,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks local proposals until they are applied, forwarding them to the leader and retrying them safely. Thread-safe.
+ * Tracks this member's Raft proposals until they are applied. It forwards them to the leader and retries them safely.
+ * Thread-safe.
  *
  * <p>A command is identified by (origin, request ID) and is sent to the leader of one term, which appends it in that
  * term or not at all. A member therefore recognizes its own command when applying it, regardless of the leader. Once it
  * has applied an entry of a later term without seeing the command, that attempt can never be applied, and the command
- * is safely sent again. Lost responses do not matter. An attempt is resent to the same leader after
- * {@link #RESEND_NANOS}, in case it was lost with a connection; the leader deduplicates it.
+ * is safely sent again. Lost responses do not matter. An attempt is resent to the same leader after {@link
+ * #RESEND_NANOS}, in case it was lost with a connection; the leader deduplicates it.
  *
  * <p>Every request completes by its timeout, within one tick, and reports what is known about its outcome. A request
  * that was never sent is rejected earlier, once there has been no leader for {@link #NO_LEADER_TIMEOUT_NANOS}. A
@@ -31,9 +32,15 @@ import org.jspecify.annotations.Nullable;
  * until they time out, whereas reads fail earlier.
  */
 public final class RaftProposalTracker {
-    /** The low bits of an attempt ID that count retries, so that a late rejection cannot match a newer attempt. */
+    /**
+     * The number of low bits in a request ID that hold the retry count. The count keeps a late rejection from matching
+     * a newer retry.
+     */
     private static final int ATTEMPT_BITS = 12;
-    /** The right shift that derives the first request ID from the process's random ID, leaving room to count. */
+    /**
+     * The right shift that derives the first request ID from a random number. That number is the process's ID, and the
+     * shift prevents request IDs from overflowing.
+     */
     private static final int INITIAL_ID_SHIFT = 24;
 
     private static final long LAST_ATTEMPT = (1L << ATTEMPT_BITS) - 1;
@@ -53,7 +60,7 @@ public final class RaftProposalTracker {
         final byte[] command;
         final long deadlineNanos;
         final CompletableFuture<byte[]> future = new CompletableFuture<>();
-        /** The term of the leader that the command was sent to, or 0 while it waits for a leader. */
+        /** The Raft term of the leader that the command was sent to. 0 while waiting for a leader. */
         long sentTerm;
         /** The ID of the latest attempt to send this command to a leader. */
         long attemptId;
@@ -83,7 +90,9 @@ public final class RaftProposalTracker {
     private final LeaderRequestTracker queries;
     private final ProposalDeduplicator deduplicator = new ProposalDeduplicator();
     private volatile Leadership leadership = new Leadership(0, null);
-    /** The time since which no leader has been known; null while there is a leader and before the first tick. */
+    /**
+     * The time at which the current leaderless period began. Null while there is a leader and before the first tick.
+     */
     private volatile @Nullable Long noLeaderSince;
 
     /** The highest term of any applied entry. Attempts from earlier terms that have not been applied never will be. */
@@ -91,7 +100,7 @@ public final class RaftProposalTracker {
 
     private volatile @Nullable Throwable stopCause;
 
-    /** Creates a tracker; {@code origin} is a random ID that is unique to each start of each member. */
+    /** Creates a proposal tracker. {@code origin} is a random ID that is unique to each start of each member. */
     public RaftProposalTracker(
             String self,
             long origin,
@@ -184,7 +193,7 @@ public final class RaftProposalTracker {
                 new RaftFrame.ForwardedProposal(proposal.sentTerm, origin, proposal.attemptId, proposal.command));
     }
 
-    /** Extracts a proposal's request ID from the ID of one attempt to send it. */
+    /** Extracts the request ID from an attempt ID. An attempt ID identifies one transmission of a proposal. */
     static long requestIdOf(long attemptId) {
         return attemptId >>> ATTEMPT_BITS;
     }
@@ -276,7 +285,7 @@ public final class RaftProposalTracker {
         route(requestId, proposal);
     }
 
-    /** Called on the apply thread after a command has been applied. */
+    /** Completes the pending local proposal for an applied entry, if any. Called on the apply thread. */
     void onApplied(RaftEntry entry, byte[] result) {
         if (entry.origin() == origin) {
             PendingProposal proposal = remove(requestIdOf(entry.requestId()));
@@ -291,7 +300,7 @@ public final class RaftProposalTracker {
         queries.onAppliedUpTo(index);
     }
 
-    /** Fails the pending commands that a snapshot from the leader may include, because their result is unknown. */
+    /** Fails the pending commands that an installed snapshot may already include. Their result is unknown. */
     void onSnapshotInstalled(SnapshotMeta meta) {
         pending.forEach((requestId, proposal) -> {
             boolean outcomeUnknown;
@@ -318,12 +327,15 @@ public final class RaftProposalTracker {
         return since != null && leadership.leader() == null && nanoClock.getAsLong() - since >= NO_LEADER_TIMEOUT_NANOS;
     }
 
-    /** Returns whether {@link #tick} must keep running, because requests are pending or there is no leader. */
+    /** Returns whether {@link #tick} must still be called. True if requests are pending or there is no leader. */
     boolean needsTick() {
         return !pending.isEmpty() || queries.hasPending() || leadership.leader() == null;
     }
 
-    /** Fails the requests that have timed out or have waited too long for a leader, and retries the others. */
+    /**
+     * Checks the pending requests for timeouts. Fails those that have timed out or have waited too long for a leader,
+     * and retries the others.
+     */
     public void tick() {
         long now = nanoClock.getAsLong();
         if (leadership.leader() != null) {

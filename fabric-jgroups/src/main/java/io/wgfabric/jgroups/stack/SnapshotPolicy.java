@@ -18,8 +18,9 @@ public record SnapshotPolicy(long entries, long bytes, long retainedEntries) {
     }
 
     /**
-     * Returns this policy with thresholds lowered by up to 25%, depending on the member ID. Otherwise all members would
-     * snapshot at the same index, and would slow down or run out of space together.
+     * Returns a copy with snapshot thresholds that vary by Raft member. They are lowered by up to 25%, depending on the
+     * member ID. Otherwise all members would snapshot at the same index, and would slow down or run out of space
+     * together.
      */
     public SnapshotPolicy staggeredFor(String member) {
         // Consecutive names have consecutive hashes; Fibonacci hashing spreads them out (Knuth, TAOCP 6.4).

@@ -29,7 +29,10 @@ final class HardStateFile {
         this.owner = owner;
     }
 
-    /** Reads or creates the file. The owner (cluster and member ID) must match the one stored in it. */
+    /**
+     * Opens or creates the file that stores the Raft term and vote. The owner (cluster and member ID) must match the
+     * one stored in it.
+     */
     static HardStateFile open(RaftDisk disk, String file, String owner) throws IOException {
         HardStateFile hardState = new HardStateFile(disk, file, owner);
         if (disk.exists(file)) {
@@ -56,7 +59,10 @@ final class HardStateFile {
         write(newTerm, newVote, false);
     }
 
-    /** Durably writes the term, the vote and the flag that suspends voting after a start with an empty disk. */
+    /**
+     * Durably writes the Raft term and vote. {@code onProbation} records that this member must not vote because it lost
+     * its disk.
+     */
     void write(long newTerm, @Nullable String newVote, boolean onProbation) throws IOException {
         if (newTerm < term) {
             throw new IllegalArgumentException("term cannot decrease from " + term + " to " + newTerm);

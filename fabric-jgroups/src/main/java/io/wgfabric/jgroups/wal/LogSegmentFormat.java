@@ -17,7 +17,7 @@ final class LogSegmentFormat {
     static final int MAGIC = 0x57_47_46_31; // "WGF1"
     static final int HEADER_BYTES = 16;
     static final int VERSION = 2;
-    /** The first format version, which has no sync markers. */
+    /** The first version of the log file format. It writes no marker after an fsync. */
     private static final int VERSION_WITHOUT_MARKERS = 1;
 
     private static final int SECTOR_BYTES = 512;
@@ -26,7 +26,7 @@ final class LogSegmentFormat {
     private static final byte COMMIT = 2;
     private static final byte TRUNCATE = 3;
     private static final byte BASE = 4;
-    /** The non-zero byte that terminates every frame, so that a complete frame never ends in zeros. */
+    /** The last byte of every frame. It is non-zero, so a complete frame never ends in zeros. */
     private static final byte END = 0x7f;
 
     /** The size of the empty frame that marks all earlier data as synced. Any other frame is larger. */
@@ -38,14 +38,17 @@ final class LogSegmentFormat {
 
     /** Receives the records of a frame in order. */
     interface RecordVisitor {
-        /** Receives an entry, which replaces any entries at or after its index. */
+        /** Receives a log entry. It replaces any existing entries with the same or a higher index. */
         void entry(RaftEntry entry);
 
         void commitIndex(long index);
 
         void truncate(long from);
 
-        /** Receives the index and term that precede a segment's entries; {@code reset} discards earlier segments. */
+        /**
+         * Receives the index and term of the log entry that precedes a segment. {@code reset} discards earlier
+         * segments.
+         */
         void base(long index, long term, boolean reset);
     }
 
@@ -63,7 +66,7 @@ final class LogSegmentFormat {
         return finish(frame);
     }
 
-    /** Returns a frame that contains the entries and, if it is positive, the commit index. */
+    /** Encodes Raft entries as one write-ahead log frame. A positive commit index is included too. */
     static ByteBuffer entryFrame(List<RaftEntry> entries, long commit) {
         long size = HEADER_BYTES + 9L + 1;
         for (RaftEntry entry : entries) {
@@ -83,7 +86,7 @@ final class LogSegmentFormat {
         return finish(frame);
     }
 
-    /** Returns an empty frame, which proves that everything before it was synced. */
+    /** Returns a marker that records that all earlier data was synced to disk. The marker is an empty frame. */
     static ByteBuffer syncMarker() {
         return finish(ByteBuffer.allocate(SYNC_MARKER_BYTES).position(HEADER_BYTES));
     }
@@ -97,7 +100,7 @@ final class LogSegmentFormat {
         return frame.flip();
     }
 
-    /** Returns the total size of the frame at this offset, or 0 if it is invalid. */
+    /** Returns the total size of the frame at this offset. Returns 0 if the frame is invalid. */
     static int validFrameSize(byte[] file, int offset) {
         int length = bodyLength(file, offset);
         if (length < 0 || offset + HEADER_BYTES + (long) length > file.length) {
@@ -130,15 +133,14 @@ final class LogSegmentFormat {
         return version(file) != VERSION_WITHOUT_MARKERS || isIncomplete(file, offset);
     }
 
-    /** Returns the format version in the first frame, or the current version if that frame is invalid. */
+    /** Returns a segment file's format version. Assumes the current version if the first frame is invalid. */
     static int version(byte[] file) {
         return validFrameSize(file, 0) > 0 ? ByteBuffer.wrap(file).getInt(HEADER_BYTES + 1) : VERSION;
     }
 
     /**
-     * Returns whether the frame is truncated or contains a zeroed sector, which is how file systems expose unwritten
-     * data. In a segment without sync markers, an invalid last frame with neither sign was once complete and is
-     * corrupt.
+     * Returns whether a frame was only partly written: it is truncated or contains an all-zero sector. In a segment
+     * without sync markers, an invalid last frame with neither sign was once complete and is corrupt.
      */
     private static boolean isIncomplete(byte[] file, int offset) {
         int length = bodyLength(file, offset);

@@ -24,9 +24,9 @@ public interface RaftDisk extends Closeable {
         void writeTrailer(ByteBuffer bytes) throws IOException;
 
         /**
-         * Blocks until the contents and length are durable, and all other metadata too if {@code metadata} is set.
-         * After a failure the on-disk state is unknown: Linux marks the pages as clean, so a second call returns
-         * immediately.
+         * Flushes the file's contents and length to disk. If {@code metadata} is set, also flushes all other metadata.
+         * Blocks until the data is durable. After a failure the on-disk state is unknown: Linux marks the pages as
+         * clean, so a second call returns immediately.
          */
         void force(boolean metadata) throws IOException;
     }

@@ -10,14 +10,15 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An append-only log stored in numbered {@link LogSegmentFormat} files, with the live entries cached in memory. Every
- * change is synced before the method returns; any write failure makes this object unusable. Not thread-safe.
+ * An append-only Raft log stored in numbered segment files. The files use {@link LogSegmentFormat}, and uncompacted
+ * entries are cached in memory. Every change is synced before the method returns; any write failure makes this object
+ * unusable. Not thread-safe.
  */
 final class SegmentedLog implements Closeable {
     static final String SUFFIX = ".wal";
     static final long SEGMENT_BYTES = 16L << 20;
 
-    /** A segment file and the index before its first entry. */
+    /** One file of the Raft log. {@code baseIndex} is the index just before the file's first entry. */
     private record SegmentFile(long number, String file, long baseIndex) {}
 
     private final RaftDisk disk;
@@ -187,12 +188,12 @@ final class SegmentedLog implements Closeable {
         return entries;
     }
 
-    /** Returns the number of bytes of a torn write that were discarded on opening. */
+    /** Returns the number of bytes discarded when the log was opened. They came from a torn write. */
     int droppedBytes() {
         return droppedBytes;
     }
 
-    /** Returns the term at an index from the base index to the last index. */
+    /** Returns the Raft term of the entry at this index. Also works for the last compacted entry. */
     long termAt(long index) {
         return index == baseIndex ? baseTerm : get(index).term();
     }
@@ -201,7 +202,10 @@ final class SegmentedLog implements Closeable {
         return entries.get((int) (index - baseIndex - 1));
     }
 
-    /** Writes entries with one sync, replacing any at or after the first one's index, and stores the commit index. */
+    /**
+     * Appends entries to the log with a single disk sync. Existing entries from the batch's first index onward are
+     * replaced. The commit index is stored too.
+     */
     void append(List<RaftEntry> batch, long commitHint) throws IOException {
         if (batch.isEmpty()) {
             return;
@@ -238,7 +242,10 @@ final class SegmentedLog implements Closeable {
         dropFrom(index);
     }
 
-    /** Discards the entries up to and including this index, and deletes the segments that contain no others. */
+    /**
+     * Discards the log entries up to and including the given index. Deletes the segment files that are no longer
+     * needed.
+     */
     void compactTo(long index) throws IOException {
         long newBase = Math.min(index, lastIndex());
         if (newBase <= baseIndex) {
@@ -260,7 +267,7 @@ final class SegmentedLog implements Closeable {
         }
     }
 
-    /** Discards the whole log and continues after this index. */
+    /** Discards all log entries. The next entry will have index {@code index + 1}. */
     void reset(long index, long term) throws IOException {
         startSegment(index, term, true);
         entries.clear();
@@ -296,7 +303,8 @@ final class SegmentedLog implements Closeable {
         RaftDisk.File output = current;
         if (failure != null || output == null) {
             throw new IOException(
-                    "cannot write to the log in " + disk + ": it is closed or an earlier write failed", failure);
+                    "cannot write to the Raft log in " + disk + ": the log is closed or an earlier write failed",
+                    failure);
         }
         try {
             currentBytes += frame.remaining();
@@ -308,7 +316,10 @@ final class SegmentedLog implements Closeable {
         }
     }
 
-    /** Rejects all further writes, because the on-disk state is unknown after a failed write or sync. */
+    /**
+     * Marks the log as failed. Further writes are rejected, because the on-disk state is unknown after a failed write
+     * or sync.
+     */
     private IOException fail(IOException cause) {
         failure = cause;
         return cause;

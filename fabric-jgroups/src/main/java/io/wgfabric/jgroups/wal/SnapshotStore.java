@@ -20,7 +20,7 @@ public final class SnapshotStore {
     static final String SUFFIX = ".snapshot";
     private static final int HEADER_BYTES = 4 + 8 + 8 + 4 + 8 + 4;
 
-    /** A snapshot file, with the offset, size in bytes and CRC32C checksum of the state in it. */
+    /** The metadata of a snapshot file. It gives the offset, size in bytes and CRC32C checksum of the stored state. */
     public record StoredSnapshot(String file, SnapshotMeta meta, long dataOffset, long size, int checksum) {}
 
     private final RaftDisk disk;
@@ -50,12 +50,15 @@ public final class SnapshotStore {
         return latest;
     }
 
-    /** Protects the latest snapshot from deletion, even after newer ones are written, until the next call. */
+    /**
+     * Protects the latest snapshot from deletion. The protection lasts until the next call, even if newer snapshots are
+     * written.
+     */
     public void pin(@Nullable SnapshotMeta meta) {
         pinned = meta == null ? null : find(meta);
     }
 
-    /** Returns this snapshot if it is the latest or the pinned one, or null otherwise. */
+    /** Returns the snapshot with this metadata if it is still stored, or null. */
     public @Nullable StoredSnapshot find(SnapshotMeta meta) {
         StoredSnapshot current = latest;
         StoredSnapshot pinnedSnapshot = pinned;
@@ -88,7 +91,7 @@ public final class SnapshotStore {
         }
     }
 
-    /** Writes a snapshot without checking its index or the free space. */
+    /** Writes a snapshot to disk unconditionally. Neither its log index nor the free disk space is checked. */
     synchronized StoredSnapshot replace(SnapshotMeta meta, byte[] state) throws IOException {
         long startNanos = System.nanoTime();
         byte[] configuration = meta.configuration().encode();
@@ -120,7 +123,7 @@ public final class SnapshotStore {
         }
     }
 
-    /** Reads the state of a snapshot and verifies its checksum. */
+    /** Reads a snapshot's contents. Also verifies the checksum. */
     public byte[] read(StoredSnapshot stored) throws IOException {
         byte[] state = new byte[Math.toIntExact(stored.size())];
         readFully(stored, 0, ByteBuffer.wrap(state));
@@ -132,8 +135,8 @@ public final class SnapshotStore {
     }
 
     /**
-     * Reads a chunk of the latest or the pinned snapshot, or returns null for any other. The whole snapshot is verified
-     * before its first chunk is returned.
+     * Reads a chunk of a snapshot. Returns null if the snapshot is neither the latest nor kept by {@link #pin}. The
+     * whole snapshot is verified before its first chunk is returned.
      */
     public byte @Nullable [] readChunk(SnapshotMeta meta, long offset, int maxBytes) throws IOException {
         StoredSnapshot stored = find(meta);

@@ -48,18 +48,22 @@ public final class WriteAheadLog implements Closeable {
 
     /** Opens or creates the data directory and locks it exclusively. Data of another owner is rejected. */
     public static WriteAheadLog open(Path directory, String owner) throws IOException {
-        WriteAheadLog wal = open(FileSystemDisk.open(directory), owner, SegmentedLog.SEGMENT_BYTES);
+        WriteAheadLog wal = open(FileSystemRaftDisk.open(directory), owner, SegmentedLog.SEGMENT_BYTES);
         if (wal.log.droppedBytes() > LogSegmentFormat.SYNC_MARKER_BYTES) {
             LOG.log(
                     System.Logger.Level.INFO,
-                    "Discarded {1} bytes of an unacknowledged write that a crash interrupted in {0}",
+                    "Discarded {1} bytes of an incomplete write from the Raft log in {0};"
+                            + " a crash interrupted the write before it was acknowledged",
                     directory,
                     Integer.toString(wal.log.droppedBytes()));
         }
         return wal;
     }
 
-    /** Opens the log on a disk, which it also closes. A new segment file starts every {@code segmentBytes}. */
+    /**
+     * Opens the write-ahead log on the given disk. Closing the log, or failing to open it, closes the disk. A new
+     * segment file starts every {@code segmentBytes}.
+     */
     public static WriteAheadLog open(RaftDisk disk, String owner, long segmentBytes) throws IOException {
         try {
             return new WriteAheadLog(disk, owner, segmentBytes);
@@ -69,7 +73,10 @@ public final class WriteAheadLog implements Closeable {
         }
     }
 
-    /** Resets the log if, after a crash, it does not contain the latest snapshot's index and term. */
+    /**
+     * Makes the log consistent with the latest snapshot after a crash. Resets the log if it lacks the snapshot's index
+     * and term.
+     */
     private void reconcileWithSnapshot() throws IOException {
         SnapshotStore.StoredSnapshot stored = snapshots.latest();
         long index = stored == null ? 0 : stored.meta().index();
@@ -87,7 +94,7 @@ public final class WriteAheadLog implements Closeable {
         }
     }
 
-    /** Returns the owner string that ties a data directory to a cluster and member. */
+    /** Returns the label that identifies the owner of a data directory. Its format is {@code cluster/member}. */
     public static String owner(String cluster, String self) {
         return cluster + "/" + self;
     }
@@ -113,7 +120,7 @@ public final class WriteAheadLog implements Closeable {
         return hardState.term() == 0 && log.lastIndex() == 0 && snapshots.latest() == null;
     }
 
-    /** Returns the random bootstrap ID of the cluster that the data belongs to, or 0 if it is not known yet. */
+    /** Returns the random ID that the cluster got at bootstrap. Zero if it is not known yet. */
     public long bootstrapId() throws IOException {
         if (!disk.exists(BOOTSTRAP_ID_FILE)) {
             return 0;
@@ -141,7 +148,7 @@ public final class WriteAheadLog implements Closeable {
         hardState.write(1, null);
     }
 
-    /** Makes this member the only voter, keeping its log, in a term above all that it has seen. Idempotent. */
+    /** Makes this member the only Raft voter. The member keeps its log and moves to a new, higher term. Idempotent. */
     public void forceSingleVoter(String self) throws IOException {
         VoterConfiguration singleVoter = VoterConfiguration.of(List.of(self));
         if (singleVoter.equals(configuration())) {
@@ -176,7 +183,7 @@ public final class WriteAheadLog implements Closeable {
         snapshots.setMeter(newMeter);
     }
 
-    /** Stores a snapshot received from the leader; the log continues after it. */
+    /** Stores a snapshot received from the leader. The log then continues after the snapshot's last entry. */
     public void install(SnapshotMeta meta, byte[] state) throws IOException {
         SnapshotStore.StoredSnapshot stored = snapshots.latest();
         if (stored == null || stored.meta().index() < meta.index()) {
@@ -185,7 +192,7 @@ public final class WriteAheadLog implements Closeable {
         reconcileWithSnapshot();
     }
 
-    /** Discards the entries up to and including this index, as far as a snapshot covers them. */
+    /** Discards the log entries up to and including this index. Entries that no snapshot covers are kept. */
     public void compactTo(long index) throws IOException {
         SnapshotStore.StoredSnapshot stored = snapshots.latest();
         log.compactTo(Math.min(index, stored == null ? 0 : stored.meta().index()));

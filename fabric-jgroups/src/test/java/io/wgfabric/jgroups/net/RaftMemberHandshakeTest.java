@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class RaftMemberHandshakeTest {
 
-    /** Managers of different versions exchange handshakes during a rolling upgrade. */
+    /** Tests that the handshake encoding is stable. Different versions exchange handshakes in a rolling upgrade. */
     @Test
     void encodingMatchesGoldenFile() throws Exception {
         RaftMemberHandshake handshake =

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BlackholePartitionTest {
     private static final Duration MAX_OUTAGE = Duration.ofSeconds(8);
 
-    /** Longer than a JGroups view change, so that the test covers connections that the view change closes. */
+    /** How long the partition lasts. JGroups has time to drop the unreachable members and close their connections. */
     private static final Duration PARTITION_DURATION = Duration.ofSeconds(14);
 
     @BeforeEach
@@ -50,7 +50,7 @@ class BlackholePartitionTest {
         }
     }
 
-    /** The JGroups coordinator can reach only one member, while the other three are fully connected. */
+    /** Tests that writes continue when the JGroups coordinator can reach only one of the three other members. */
     @Test
     void partitionedJGroupsCoordinatorDoesNotBlockWrites(@TempDir Path directory) throws Exception {
         try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 4)) {

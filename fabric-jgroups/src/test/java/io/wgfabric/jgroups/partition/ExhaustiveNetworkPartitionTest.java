@@ -39,7 +39,10 @@ final class ExhaustiveNetworkPartitionTest {
         }
     }
 
-    /** Cuts and restores the link between two members, then isolates the third so that the quorum needs that link. */
+    /**
+     * Tests that a restored link can sustain a quorum. Cuts and restores the link between two members, then isolates
+     * the third.
+     */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
     void restoredLinkSustainsQuorum(int third, @TempDir Path directory) throws Exception {

@@ -53,7 +53,10 @@ final class LoadGeneratingRaftMember {
         return "m" + number;
     }
 
-    /** Runs a member, given its number (from 1), the cluster size and the directory with its data and key store. */
+    /**
+     * Runs one Raft member. The arguments are its number (from 1), the cluster size, and the directory with its data
+     * and key store.
+     */
     public static void main(String[] args) throws Exception {
         int number = Integer.parseInt(args[0]);
         int members = Integer.parseInt(args[1]);

@@ -20,7 +20,7 @@ import java.util.Optional;
 final class NamespaceTestNetwork implements AutoCloseable {
     private static final String PREFIX = "10.77.";
 
-    /** The shell script that waits for a simulated host's veth interface, configures it and runs the program. */
+    /** The startup script of a simulated host. It waits for the veth interface, configures it and runs the program. */
     private static final String HOST_SCRIPT = "echo && read go && ip link set lo up && ip link set eth0 up"
             + " && ip addr add $0/30 dev eth0 && ip route add default via $1 && shift && exec \"$@\"";
 

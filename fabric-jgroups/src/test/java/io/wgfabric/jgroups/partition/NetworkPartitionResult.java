@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 record NetworkPartitionResult(
         int members, List<PartitionableLink> cut, Duration duration, Duration outage, Duration limit) {
     static final int LEADER = 1;
-    /** The number that stands for the JGroups coordinator, never the Raft leader, in a list of cut links. */
+    /** The member number of the JGroups coordinator. In these tests, that member is never the Raft leader. */
     static final int COORDINATOR = 2;
 
     static final int FOLLOWER = 3;

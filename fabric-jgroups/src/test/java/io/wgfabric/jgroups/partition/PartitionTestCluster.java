@@ -27,7 +27,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** A test cluster whose members write continuously, each in its own network namespace, and report their status. */
+/**
+ * A Raft cluster for network partition tests. Each member runs in its own network namespace, generates write load and
+ * reports its status.
+ */
 final class PartitionTestCluster implements AutoCloseable {
     /** The maximum wait for convergence. It exceeds Linux's maximum TCP retransmission timeout of two minutes. */
     private static final Duration TIMEOUT = Duration.ofSeconds(150);
@@ -36,10 +39,10 @@ final class PartitionTestCluster implements AutoCloseable {
 
     private static final String UNKNOWN = "-";
 
-    /** The number of commands by which a member may lag and still count as up to date while writes continue. */
+    /** The maximum replication lag of an up-to-date member, in commands. It applies while writes continue. */
     private static final int MAX_LAG = 2 * LoadGeneratingRaftMember.BURST_SIZE;
 
-    /** The Raft leader, JGroups coordinator, applied index and members that a member process last reported. */
+    /** The status that a Raft member process last reported. */
     private record MemberStatus(
             String leader, String coordinator, long applied, Set<String> voters, Set<String> connected) {
         static final MemberStatus NONE = new MemberStatus(UNKNOWN, UNKNOWN, 0, Set.of(), Set.of());
@@ -103,7 +106,7 @@ final class PartitionTestCluster implements AutoCloseable {
     private final Map<Integer, MemberHandle> members = new TreeMap<>();
     private final List<PartitionableLink> cut = new ArrayList<>();
 
-    /** Starts the members and waits until all of them are voters and are writing. */
+    /** Starts the Raft members. Waits until each is a voter and generates write load. */
     static PartitionTestCluster open(Path directory, int count) throws Exception {
         PartitionTestCluster cluster = new PartitionTestCluster();
         try {
@@ -135,9 +138,9 @@ final class PartitionTestCluster implements AutoCloseable {
     }
 
     /**
-     * Starts the write load and waits until every member is up to date and writing without interruption. First moves
-     * Raft leadership away from the JGroups coordinator. A later outage is then caused by the partition rather than by
-     * a busy machine.
+     * Waits until the cluster runs steadily under write load. It starts the load, and every member must be up to date
+     * and submit writes without interruption. First moves Raft leadership away from the JGroups coordinator. A later
+     * outage is then caused by the partition rather than by a busy machine.
      */
     void awaitSteadyState() {
         awaitCondition(() -> isConverged(members.size()));
@@ -183,7 +186,9 @@ final class PartitionTestCluster implements AutoCloseable {
                                 && state.connected.size() == members.size());
     }
 
-    /** Retries a membership change, which a new leader rejects at first, until there are this many voters. */
+    /**
+     * Retries a membership change until the voter count is {@code voters}. A new leader rejects the change at first.
+     */
     private void changeMembership(String action, int target, int voters) {
         AtomicLong nextAttempt = new AtomicLong(System.nanoTime());
         awaitCondition(() -> {
@@ -249,7 +254,7 @@ final class PartitionTestCluster implements AutoCloseable {
         return result;
     }
 
-    /** Returns whether a member has a link to the leader or, if there is no leader, to any other member. */
+    /** Returns whether a member has a working link to the leader. Without a leader, a link to any member counts. */
     private boolean canReachLeader(int member) {
         int leader = leader();
         return leader == member
@@ -258,7 +263,10 @@ final class PartitionTestCluster implements AutoCloseable {
                         .anyMatch(other -> !cut.contains(PartitionableLink.between(member, other)));
     }
 
-    /** Restores all links and returns how long it took every member to apply what had been committed by then. */
+    /**
+     * Restores all network links. Returns the time until every member has applied the entries committed before this
+     * call.
+     */
     Duration heal() throws IOException {
         long committed = members.values().stream()
                 .mapToLong(member -> member.state.applied)

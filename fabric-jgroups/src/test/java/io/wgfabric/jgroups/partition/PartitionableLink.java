@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** A network link between two Raft members, identified by their numbers in ascending order. */
+/** A network link between two Raft members. {@code low} and {@code high} are their member numbers. */
 record PartitionableLink(int low, int high) {
 
     PartitionableLink {
@@ -25,9 +25,9 @@ record PartitionableLink(int low, int high) {
     }
 
     /**
-     * Returns every set of links whose loss leaves a fully connected quorum. Position 1 is the leader and position 2 is
-     * the JGroups coordinator. The other members are interchangeable, so patterns that differ only by their order
-     * appear once.
+     * Returns all combinations of link failures that leave a fully connected quorum. Position 1 is the leader and
+     * position 2 is the JGroups coordinator. The other members are interchangeable, so patterns that differ only by
+     * their order appear once.
      */
     static List<List<PartitionableLink>> partitionPatterns(int members) {
         List<PartitionableLink> all = new ArrayList<>();
@@ -65,7 +65,10 @@ record PartitionableLink(int low, int high) {
                 .sum();
     }
 
-    /** Returns every renumbering of the followers (positions 3 and up), as maps from old to new position. */
+    /**
+     * Returns all permutations of the member numbers from 3 up. Members 1 (leader) and 2 (JGroups coordinator) stay in
+     * place.
+     */
     private static List<int[]> permutations(int members) {
         List<int[]> permutations =
                 new ArrayList<>(List.of(IntStream.rangeClosed(0, members).toArray()));

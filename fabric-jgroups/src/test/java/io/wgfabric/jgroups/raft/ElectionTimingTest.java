@@ -94,7 +94,10 @@ class ElectionTimingTest {
                 4 * adaptive <= fixed, adaptive + " elections with adaptive timing, " + fixed + " with fixed timing");
     }
 
-    /** Every upgrade transfers leadership, which must not make later outages longer. */
+    /**
+     * Tests that a leadership transfer does not raise the election timeout. Every upgrade transfers leadership, and
+     * must not make later outages longer.
+     */
     @Test
     void losingLeaderAfterTransferDoesNotRaiseTimeout() {
         InMemoryRaftCluster cluster = new InMemoryRaftCluster(5, SETTINGS, 1, 4);
@@ -127,7 +130,7 @@ class ElectionTimingTest {
         }
     }
 
-    /** With fixed timing, by contrast, the member campaigns immediately after a long pause. */
+    /** Tests that a long process pause does not start an election. With fixed instead of adaptive timeouts, it does. */
     @Test
     void localPauseDoesNotCountTowardElectionTimeout() {
         for (RaftSettings settings : List.of(SETTINGS, FIXED)) {

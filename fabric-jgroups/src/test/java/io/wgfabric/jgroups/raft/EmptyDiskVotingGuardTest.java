@@ -39,7 +39,9 @@ class EmptyDiskVotingGuardTest {
                 .toList();
     }
 
-    /** Delivers the log of member "b", the leader of term 2, to the member under test. Entry 3 is not committed yet. */
+    /**
+     * Replicates the leader's log to the member under test. The leader is "b", in term 2. Entry 3 is not committed yet.
+     */
     private RaftEffects catchUp() {
         return receive("b", new AppendRequest(2, 5, 0, 0, 2, List.of(INITIAL_CONFIGURATION, NOOP, COMMAND)));
     }
@@ -70,7 +72,10 @@ class EmptyDiskVotingGuardTest {
         assertSame(Role.PRE_CANDIDATE, core.role());
     }
 
-    /** A rejected command would be proposed again, although it may already be in the log. */
+    /**
+     * Tests that a member that lost its disk does not reject proposals from earlier terms. It may have been the leader
+     * in such a term and appended the command.
+     */
     @Test
     void doesNotRejectProposalForTermItMayHaveLed() {
         catchUp();

@@ -14,7 +14,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates a cluster of Raft cores in virtual time, with message delays, partitions and process pauses. One simulated
+ * Simulates a Raft cluster in virtual time. It models message delays, partitions and process pauses. One simulated
  * second takes a few milliseconds. Commands are proposed continuously to the current leader, which reveals how long
  * commits stall.
  */
@@ -76,7 +76,7 @@ final class InMemoryRaftCluster {
         }
     }
 
-    /** Returns the state of a member whose log holds only the committed configuration with these voters. */
+    /** Returns the initial Raft state of a member. Its log holds only the committed configuration with these voters. */
     static PersistentRaftState initialState(List<String> voters) {
         List<RaftEntry> log = List.of(RaftEntry.configuration(1, 1, VoterConfiguration.of(voters)));
         return new PersistentRaftState(1, null, false, SnapshotMeta.NONE, 0, 0, 0, log, 1);
@@ -119,7 +119,7 @@ final class InMemoryRaftCluster {
         node(leader()).pendingEvents.add(new RaftEvent.TransferLeadership(null));
     }
 
-    /** Enables or disables the continuous proposals, which are enabled initially. */
+    /** Turns the background write load on or off. It is initially on. */
     void setWritesEnabled(boolean enabled) {
         writesEnabled = enabled;
     }
@@ -134,13 +134,16 @@ final class InMemoryRaftCluster {
         nodes.remove(id);
     }
 
-    /** Starts a member with an empty disk, either as a new member or as one that has lost its data. */
+    /** Starts a member with an empty disk. It may be a new member or one that has lost its data. */
     void startEmpty(String id) {
         nodes.put(id, new SimulatedNode(new RaftCore(id, settings, random::nextLong, PersistentRaftState.empty())));
         broadcastConnectivity();
     }
 
-    /** Makes every member take a snapshot of this size, and compact its log, after this many entries. */
+    /**
+     * Enables periodic snapshots on every member. After each {@code entries} log entries, a member takes a snapshot of
+     * size {@code bytes} and compacts its log.
+     */
     void takeSnapshots(long entries, int bytes) {
         snapshotEvery = entries;
         snapshotBytes = bytes;
@@ -214,7 +217,10 @@ final class InMemoryRaftCluster {
         }
     }
 
-    /** Sends snapshot chunks and takes new snapshots, like {@code SnapshotStore} and {@code LogApplier}. */
+    /**
+     * Simulates a member's snapshot handling. It sends chunks and takes snapshots, like {@code SnapshotStore} and
+     * {@code LogApplier}.
+     */
     private void processSnapshots(String from, RaftEffects effects) {
         SimulatedNode node = node(from);
         node.pinnedSnapshot =

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
  */
 class LongLastingNetworkPartitionTest {
     private static final RaftSettings SETTINGS = RaftSettings.defaults();
-    /** Two timeouts for an isolated leader to step down, two for the followers to notice, one for the election. */
+    /**
+     * The longest allowed outage. It is five election timeouts: two for the leader to step down, two for the others to
+     * notice, and one for the election.
+     */
     private static final long MAX_OUTAGE_MILLIS = 5 * SETTINGS.electionMillis();
 
     /** Returns whether a quorum is fully connected. Bit {@code i * members + j} is set if i can reach j. */

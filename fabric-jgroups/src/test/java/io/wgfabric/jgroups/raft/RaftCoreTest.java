@@ -72,14 +72,16 @@ class RaftCoreTest {
         assertEquals(expected, onlyMessageTo(from, receive(core, from, request)));
     }
 
-    /** Starts the clock of a new core, then lets this many election timeouts pass. */
+    /** Advances a newly created Raft core by the given number of election timeouts. */
     private RaftEffects waitTimeouts(RaftCore core, int timeouts) {
         step(core);
         now += timeouts * SETTINGS.electionMillis();
         return step(core);
     }
 
-    /** Makes the core the leader with a vote from member "b". Its no-op entry is persisted only locally. */
+    /**
+     * Makes the given member win an election with the vote of member "b". Its no-op entry is persisted only locally.
+     */
     private void elect(RaftCore core) {
         waitTimeouts(core, 2);
         assertSame(Role.PRE_CANDIDATE, core.role());
@@ -359,7 +361,10 @@ class RaftCoreTest {
         assertSame(RejectReason.LAST_VOTER, rejectReason(effects));
     }
 
-    /** The sender may lead a later term by now, and the response must not confirm its reads. */
+    /**
+     * Tests that a reply to a request from an old term does not confirm leadership. The request's sender may have been
+     * reelected since.
+     */
     @Test
     void responseToStaleTermConfirmsNoRound() {
         RaftCore core = core(state(5, null, initialConfiguration(ABC)));

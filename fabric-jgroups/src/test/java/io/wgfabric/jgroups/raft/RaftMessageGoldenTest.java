@@ -31,7 +31,7 @@ class RaftMessageGoldenTest {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Returns the examples by golden file name. Add one for every new message type. */
+    /** Returns sample Raft messages, keyed by golden file name. Add one for every new message type. */
     private static Map<String, RaftMessage> examples() {
         return new TreeMap<>(Map.of(
                 "VoteRequest", new RaftMessage.VoteRequest(5, true, false, 6, 4),

@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests snapshot transfer over links so slow that a transfer takes much longer than the interval between snapshots. */
+/**
+ * Tests Raft snapshot transfer over very slow links. A transfer takes much longer than the interval between snapshots.
+ */
 class SlowSnapshotTransferTest {
 
-    /** Returns a cluster that commits 50 commands and takes one 50 KB snapshot per second. */
+    /** Returns a Raft cluster under write load. Each second, it commits 50 commands and takes one 50 KB snapshot. */
     private static InMemoryRaftCluster busyCluster(long seed) {
         InMemoryRaftCluster cluster = new InMemoryRaftCluster(3, RaftSettings.defaults(), 10, seed);
         cluster.takeSnapshots(50, 50_000);
@@ -36,7 +38,7 @@ class SlowSnapshotTransferTest {
         }
     }
 
-    /** Resending of snapshot chunks backs off to protect slow links, but a reconnect must reset the backoff. */
+    /** A reconnect must reset the backoff for resending snapshot chunks. The backoff protects slow links. */
     @Test
     void reconnectedMemberReceivesSnapshotWithoutBackoff() {
         InMemoryRaftCluster cluster = busyCluster(3);

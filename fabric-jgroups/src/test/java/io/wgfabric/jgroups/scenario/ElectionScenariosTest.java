@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 /** Tests leader election scenarios. Section numbers refer to Ongaro's dissertation. */
 class ElectionScenariosTest extends RaftScenarioTestBase {
 
-    /** The quorum is computed from the voters, whether they come from the log or a snapshot (section 4.1). */
+    /**
+     * Verifies that a member still needs a quorum after restarting from a snapshot. The quorum is computed from the
+     * voters, whether they come from the log or a snapshot (section 4.1).
+     */
     @Test
     void s01_bootstrapMemberAloneIsNoQuorumAfterSnapshotAndRestart() {
         cluster.bootstrap("A", "B", "C");
@@ -29,7 +32,7 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
         assertTrue(majorityWrite.isAcknowledged());
     }
 
-    /** After a restart, the voters are restored from the log, so a lone member cannot commit (section 4.1). */
+    /** Tests that a restarted member cannot commit entries alone. It restores the voters from its log (section 4.1). */
     @Test
     void s02_unreplicatedSuffixIsNotAppliedAfterRestart() {
         cluster.bootstrap("A", "B", "C");
@@ -70,7 +73,10 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
         cluster.verify();
     }
 
-    /** A vote cannot overtake an append, because one thread owns the term, vote and log (section 3.6.1). */
+    /**
+     * Tests that a vote racing with an append loses no acknowledged entry. The vote cannot overtake the append, because
+     * one thread owns the term, vote and log (section 3.6.1).
+     */
     @Test
     void s04_voteRacingWithAppendLosesNoAcknowledgedEntry() {
         cluster.bootstrap("A", "B", "C");
@@ -90,7 +96,10 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
         cluster.verify();
     }
 
-    /** Term and vote are persisted before responding, and the term never decreases (sections 3.4 and 3.8). */
+    /**
+     * Tests that a member votes only once per term despite crashes. It persists its term and vote before responding,
+     * and its term never decreases (sections 3.4 and 3.8).
+     */
     @Test
     void s05_votesOncePerTermDespiteCrashAtAnyDiskWrite() {
         for (int operation = 0; operation < 6; operation++) {
@@ -136,7 +145,10 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
         cluster.verify();
     }
 
-    /** A candidate needs a quorum of its own latest configuration, not of a JGroups view (section 4.1). */
+    /**
+     * A candidate needs votes from a majority of its latest Raft configuration. A majority of the JGroups group is not
+     * enough (section 4.1).
+     */
     @Test
     void s06_staleConfigurationCannotElectMinorityLeader() {
         cluster.bootstrap("A", "B", "C");
@@ -157,7 +169,10 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
         cluster.verify();
     }
 
-    /** A request with an old term is answered with the current term (sections 3.3 and 9.6). */
+    /**
+     * Tests that a member with a higher term can rejoin the cluster. A request with an old term is answered with the
+     * current term (sections 3.3 and 9.6).
+     */
     @Test
     void s17_memberWithHigherTermRejoins() {
         cluster.bootstrap("A", "B", "C");

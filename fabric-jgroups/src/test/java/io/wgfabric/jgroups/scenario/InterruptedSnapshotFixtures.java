@@ -13,9 +13,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Enumerates the states in which a crash during snapshot installation can leave a data directory. In order: the
- * snapshot partly or fully written under its temporary name; renamed; the old snapshot deleted; a new log segment
- * empty, partly or fully written; and the old segments deleted one by one.
+ * Generates the data directories left by crashes during snapshot installation. In order: the snapshot partly or fully
+ * written under its temporary name; renamed; the old snapshot deleted; a new log segment empty, partly or fully
+ * written; and the old segments deleted one by one.
  */
 final class InterruptedSnapshotFixtures {
     private static final String SNAPSHOT_SUFFIX = ".snapshot";
@@ -83,7 +83,10 @@ final class InterruptedSnapshotFixtures {
         }
     }
 
-    /** Rewrites the directory to the intermediate state with this index. */
+    /**
+     * Simulates a crash at the given step of writing a snapshot. Replaces the directory's files with those that the
+     * crash would leave.
+     */
     void restoreState(int state) throws IOException {
         Map<String, byte[]> contents = intermediateStates().get(state);
         for (String name : readFiles().keySet()) {

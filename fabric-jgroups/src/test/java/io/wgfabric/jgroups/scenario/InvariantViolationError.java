@@ -9,7 +9,7 @@ final class InvariantViolationError extends AssertionError {
     private static final long serialVersionUID = 1;
 
     enum ViolationType {
-        /** An acknowledged command is not stored on any running member, or was not applied. */
+        /** An acknowledged command was lost. No running member stores it, or it was not applied. */
         LOST_WRITE,
         /** A command was acknowledged before a quorum had stored it. */
         MINORITY_COMMIT,

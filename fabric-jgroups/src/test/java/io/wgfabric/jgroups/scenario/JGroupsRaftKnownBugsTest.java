@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Verifies that the jgroups-raft 1.1.4 library violates the expected Raft invariant in each scenario. */
+/** Reproduces known bugs in the jgroups-raft 1.1.4 library. Each scenario must violate a specific Raft invariant. */
 class JGroupsRaftKnownBugsTest {
 
     @TestFactory

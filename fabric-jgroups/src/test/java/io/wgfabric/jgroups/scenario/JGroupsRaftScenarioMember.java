@@ -109,7 +109,7 @@ final class JGroupsRaftScenarioMember implements RaftScenarioMember {
         }
     }
 
-    /** Passes outbound messages to the test network; a multicast is sent to every member of the view. */
+    /** Passes outbound messages to the test network. A multicast goes to every group member. */
     private final class NetworkProtocol extends Protocol {
         @Override
         public @Nullable Object down(Event event) {
@@ -195,7 +195,7 @@ final class JGroupsRaftScenarioMember implements RaftScenarioMember {
         }
     }
 
-    /** Injects crashes and blocks all later disk writes, even if jgroups-raft catches the error. */
+    /** Simulates a crash during a disk write. All later writes fail, even if jgroups-raft catches the error. */
     private final class CrashInjector implements WriteInterceptingRaftLog.WriteInterceptor {
         @Override
         public void beforeWrite() {
@@ -219,7 +219,7 @@ final class JGroupsRaftScenarioMember implements RaftScenarioMember {
         return election.currentView();
     }
 
-    /** Runs RAFT's processing loop until its queue is empty. */
+    /** Runs the jgroups-raft processing loop until no work is queued. */
     private void drainQueue() {
         if (processing) {
             return; // RAFT is single-threaded; reentrant work waits for the next iteration
@@ -236,7 +236,7 @@ final class JGroupsRaftScenarioMember implements RaftScenarioMember {
         throwIfCrashed();
     }
 
-    /** Runs one iteration of RAFT's processing loop, which survives any exception. */
+    /** Runs one iteration of the jgroups-raft event loop. Like the real loop, it survives any exception. */
     private void runOneIteration() {
         try {
             raft.runOneIteration();

@@ -24,7 +24,7 @@ class LogRepairScenariosTest extends RaftScenarioTestBase {
         cluster.heal();
     }
 
-    /** The acknowledged index and the commit index cover only what a request has verified (section 3.5). */
+    /** Tests that a heartbeat does not make a follower commit stale entries from an old leader (section 3.5). */
     @Test
     void s07_heartbeatDoesNotCommitOldLeadersSuffix() {
         createStaleSuffix("tail");
@@ -65,7 +65,10 @@ class LogRepairScenariosTest extends RaftScenarioTestBase {
         cluster.verify();
     }
 
-    /** A follower verifies its entries up to the leader's commit index before committing them (section 3.5). */
+    /**
+     * Tests that a follower does not commit stale log entries. It first verifies its entries up to the leader's commit
+     * index (section 3.5).
+     */
     @Test
     void s09_higherCommitIndexDoesNotCommitStaleSuffix() {
         createStaleSuffix("tail");
@@ -80,7 +83,10 @@ class LogRepairScenariosTest extends RaftScenarioTestBase {
         cluster.verify();
     }
 
-    /** A log mismatch does not truncate, and a response refers only to its own request (section 3.5). */
+    /**
+     * Tests that a leader crash before its own log write loses no acknowledged entry. A follower must not truncate its
+     * log on a mismatch, nor acknowledge more than the request covered (section 3.5).
+     */
     @Test
     void s10_leaderCrashBeforeLocalAppendLosesNoAcknowledgedEntry() {
         cluster.bootstrap("A", "B", "C");
@@ -105,7 +111,10 @@ class LogRepairScenariosTest extends RaftScenarioTestBase {
         cluster.verify();
     }
 
-    /** A heartbeat verifies a follower's log only up to the heartbeat's previous index (section 3.5). */
+    /**
+     * A heartbeat response must not acknowledge the follower's whole log. It confirms entries only up to the request's
+     * previous log index (section 3.5).
+     */
     @Test
     void t24_heartbeatResponseDoesNotAcknowledgeWholeLog() {
         createStaleSuffix("tail 1", "tail 2", "tail 3");

@@ -6,7 +6,7 @@ import org.jgroups.protocols.raft.ELECTION;
 import org.jgroups.protocols.raft.election.BaseElection;
 import org.jspecify.annotations.Nullable;
 
-/** The jgroups-raft ELECTION protocol without its voting thread; the test triggers each voting round. */
+/** A jgroups-raft ELECTION protocol whose voting rounds are triggered by the test. It has no voting thread. */
 final class ManuallySteppedElectionProtocol extends ELECTION {
     private boolean voting;
     private boolean stopRequested;
@@ -36,7 +36,7 @@ final class ManuallySteppedElectionProtocol extends ELECTION {
         return this;
     }
 
-    /** Runs one iteration of the voting loop, if it is active, and calls the hook while votes are in flight. */
+    /** Runs one round of voting. Calls the hook while votes are in flight. Does nothing if voting is inactive. */
     void runRound(Runnable hook) {
         if (voting && stopRequested && (!isMajorityAvailable() || raft.leader() != null)) {
             voting = false; // mirrors the check at the start of runVotingProcess()

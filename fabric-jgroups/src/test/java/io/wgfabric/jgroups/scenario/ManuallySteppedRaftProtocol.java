@@ -28,7 +28,7 @@ final class ManuallySteppedRaftProtocol extends RAFT {
         }
     }
 
-    /** Runs one iteration of RAFT's processing loop: all queued work, or its idle tasks if the queue is empty. */
+    /** Runs one iteration of the jgroups-raft event loop. It runs all queued work, or else the idle tasks. */
     void runOneIteration() {
         processQueue();
     }

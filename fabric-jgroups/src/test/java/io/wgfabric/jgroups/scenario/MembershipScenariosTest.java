@@ -28,7 +28,10 @@ class MembershipScenariosTest extends RaftScenarioTestBase {
         assertTrue(later.isAcknowledged());
     }
 
-    /** A leader first commits the previous membership change and an entry of its own term (section 4.1). */
+    /**
+     * Tests that a new leader delays a membership change until it is safe. It must first commit the previous change and
+     * an entry of its own term (section 4.1).
+     */
     @Test
     void s15_newLeaderCommitsPendingAdditionBeforeRemoval() {
         cluster.bootstrap("A", "B", "C");
@@ -61,9 +64,9 @@ class MembershipScenariosTest extends RaftScenarioTestBase {
     }
 
     /**
-     * Verifies that a new member with the most recent log campaigns when no other member can be elected. D has the most
-     * recent log but is not a voter according to it. A cannot be elected without D, and B lacks entries that A has, so
-     * D must lead briefly. Section 4.2.2 describes the same for a leader that is being removed.
+     * Tests that a new member starts an election when no other member can win one. D has the most recent log but is not
+     * a voter according to it. A cannot be elected without D, and B lacks entries that A has, so D must lead briefly.
+     * Section 4.2.2 describes the same for a leader that is being removed.
      */
     @Test
     void newMemberWithMostRecentLogUnblocksElection() {
@@ -87,7 +90,10 @@ class MembershipScenariosTest extends RaftScenarioTestBase {
         cluster.verify();
     }
 
-    /** The leader transfers leadership first, and stops once the others know of its removal (section 4.2.2). */
+    /**
+     * Tests that the cluster stays available after the leader removes itself. The leader hands over leadership, and
+     * stops once the others know it left (section 4.2.2).
+     */
     @Test
     void s16_clusterStaysAvailableAfterLeaderRemovesItself() {
         cluster.bootstrap("A", "B", "C");

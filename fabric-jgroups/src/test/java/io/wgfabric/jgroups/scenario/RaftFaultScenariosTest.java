@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 /** Tests Raft under disk failures and process pauses. Section numbers refer to Ongaro's dissertation. */
 class RaftFaultScenariosTest extends RaftScenarioTestBase {
 
-    /** Verifies that a leader halts when its disk is full, and discards the partial write (section 3.8). */
+    /** Verifies that a leader halts when its disk is full. The partial write must be discarded (section 3.8). */
     @Test
     @Tag("host")
     void s18_partialWriteOnFullDiskIsDiscarded() throws IOException {
@@ -47,7 +47,10 @@ class RaftFaultScenariosTest extends RaftScenarioTestBase {
         cluster.verify();
     }
 
-    /** A leader serves a read only after a quorum has reconfirmed its leadership (section 6.4). */
+    /**
+     * Tests that a paused leader serves no stale reads. A leader serves a read only after a quorum has reconfirmed its
+     * leadership (section 6.4).
+     */
     @Test
     void s19_pausedLeaderServesNoStaleReads() {
         cluster.bootstrap("A", "B", "C");

@@ -46,7 +46,7 @@ final class RaftInvariantChecker {
         }
     }
 
-    /** Checks that a quorum of the voters has an acknowledged command on disk. */
+    /** Checks that an acknowledged command is stored on disk by a majority of the voters. */
     void onAcknowledged(String command, long stored, int voters) {
         acknowledged.add(command);
         if (stored <= voters / 2) {

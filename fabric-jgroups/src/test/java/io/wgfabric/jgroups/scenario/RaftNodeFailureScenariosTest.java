@@ -12,7 +12,7 @@ import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.jgroups.JGroupsLog;
-import io.wgfabric.jgroups.LoopbackMembers;
+import io.wgfabric.jgroups.LoopbackRaftClusterConfig;
 import io.wgfabric.jgroups.RaftMemberProcess;
 import io.wgfabric.jgroups.RecordingReplica;
 import java.nio.file.Path;
@@ -28,12 +28,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the layers above the Raft core (threads, forwarding, halting) with complete members on loopback. */
+/**
+ * Tests failure handling with complete Raft members on loopback addresses. Covers the layers above the Raft core:
+ * threads, command forwarding and halting.
+ */
 class RaftNodeFailureScenariosTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int COMMANDS = 300;
 
-    private final LoopbackMembers members = LoopbackMembers.allocate("live");
+    private final LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("live");
 
     private JGroupsLog startMember(String id, Path directory, RecordingReplica replica) {
         JGroupsLog log = members.newLog(id, directory);

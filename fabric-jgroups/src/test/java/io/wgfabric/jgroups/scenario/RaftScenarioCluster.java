@@ -29,14 +29,14 @@ import org.jspecify.annotations.Nullable;
 final class RaftScenarioCluster implements AutoCloseable {
 
     interface MemberFactory {
-        /** Starts a member, given the current voters; a list of only its own ID bootstraps a cluster. */
+        /** Starts a Raft member. If {@code voters} contains only {@code id}, the member bootstraps a cluster. */
         RaftScenarioMember start(String id, Path directory, List<String> voters, RaftScenarioCluster cluster)
                 throws Exception;
     }
 
     static final long TIMEOUT_MILLIS = 5000;
     private static final long TICK_MILLIS = 10;
-    /** The time within which every update that is not dropped reaches all members. */
+    /** The maximum time for an update to reach all members. Dropped updates are exempt. */
     private static final long PROPAGATION_MILLIS = 2200;
 
     private static final int MAX_MESSAGES = 200_000;
@@ -91,7 +91,10 @@ final class RaftScenarioCluster implements AutoCloseable {
         advance(TICK_MILLIS);
     }
 
-    /** Starts a member, promotes it to voter once it has caught up, and waits for the change to propagate. */
+    /**
+     * Adds a new voter to the cluster. Starts the member, promotes it once it has caught up, and waits for the change
+     * to propagate.
+     */
     void join(String id) {
         start(id);
         String marker = "catch-up marker for " + id;
@@ -170,7 +173,7 @@ final class RaftScenarioCluster implements AutoCloseable {
         network.stopHolding();
     }
 
-    /** Delivers the matching messages that the test was holding back, but not the messages that they trigger. */
+    /** Delivers the matching messages that the test has delayed. Messages sent in response are not delivered. */
     void release(String from, String to, MessageType... kinds) {
         network.removeHeld(from, to, kinds).forEach(this::deliverNow);
     }
@@ -228,7 +231,7 @@ final class RaftScenarioCluster implements AutoCloseable {
         }
     }
 
-    /** Advances time on all running members and delivers the messages that are not held. */
+    /** Advances time on all running members. Also delivers all messages that the test does not hold back. */
     void advance(long millis) {
         for (long elapsed = 0; elapsed < millis; elapsed += TICK_MILLIS) {
             updateViews();
@@ -262,7 +265,10 @@ final class RaftScenarioCluster implements AutoCloseable {
         }
     }
 
-    /** Runs an action on a member. If the member crashes in it, the member is marked as down and the test continues. */
+    /**
+     * Runs test code against one Raft member. If the member crashes in it, the member is marked as down and the test
+     * continues.
+     */
     private void runOn(String id, Consumer<RaftScenarioMember> action) {
         RaftScenarioMember member = member(id);
         try {
@@ -274,7 +280,7 @@ final class RaftScenarioCluster implements AutoCloseable {
         }
     }
 
-    /** Advances time by up to five seconds until the condition holds, and returns whether it does. */
+    /** Advances simulated time until the condition holds. Returns false if that takes over five seconds. */
     boolean runUntil(BooleanSupplier condition) {
         for (long elapsed = 0; elapsed < TIMEOUT_MILLIS && !condition.getAsBoolean(); elapsed += 5 * TICK_MILLIS) {
             advance(5 * TICK_MILLIS);
@@ -282,12 +288,12 @@ final class RaftScenarioCluster implements AutoCloseable {
         return condition.getAsBoolean();
     }
 
-    /** Runs an election among only these members, with the first as the candidate, and returns the winner. */
+    /** Runs an election among only the given members. The first is the candidate. Returns the winner. */
     @Nullable String elect(String... group) {
         return elect(() -> {}, group);
     }
 
-    /** Runs an election among these members, and calls a hook once while the first votes are in flight. */
+    /** Runs an election among the given members. The callback runs once, while the first votes are in flight. */
     @Nullable String elect(Runnable whileCollectingVotes, String... group) {
         String elected = campaign(whileCollectingVotes, group);
         for (int round = 1; round < MAX_ELECTION_ROUNDS && elected == null; round++) {
@@ -324,7 +330,7 @@ final class RaftScenarioCluster implements AutoCloseable {
         return null;
     }
 
-    /** Moves these members to the front of every JGroups membership list, as a merge of partitions may do. */
+    /** Moves the given members to the front of every JGroups membership list. A partition merge can do the same. */
     void moveToFrontOfView(String... first) {
         List<String> front = Arrays.asList(first);
         viewOrder.removeAll(front);
@@ -371,7 +377,7 @@ final class RaftScenarioCluster implements AutoCloseable {
         return last[0];
     }
 
-    /** Starts a linearizable read on one member, which must observe every command acknowledged so far. */
+    /** Starts a linearizable read on one member. The read must observe every command acknowledged so far. */
     ScenarioClientRequest read(String id) {
         ScenarioClientRequest request = new ScenarioClientRequest("read on " + id);
         Set<String> acknowledged = checker.acknowledged();
@@ -439,7 +445,10 @@ final class RaftScenarioCluster implements AutoCloseable {
         }
     }
 
-    /** Heals the network, then checks that no acknowledged command is lost, replicas agree and writes succeed. */
+    /**
+     * Checks that the cluster is correct after healing the network. No acknowledged command may be lost, replicas must
+     * agree and writes must succeed.
+     */
     void verify() {
         stopHolding();
         heal();

@@ -13,7 +13,7 @@ import java.util.function.Predicate;
  */
 interface RaftScenarioMember {
 
-    /** Tells this member which members it can currently reach, including itself, oldest first. */
+    /** Sets the members that this member can reach. The list includes this member and is ordered oldest first. */
     void connect(List<String> reachable);
 
     void receive(Envelope envelope);
@@ -35,14 +35,14 @@ interface RaftScenarioMember {
 
     long term();
 
-    /** Proposes a command on this member only. */
+    /** Submits a command to this Raft member only. */
     void propose(ScenarioClientRequest request);
 
     void read(ScenarioClientRequest request, Consumer<List<String>> onResult);
 
     void changeMembership(ScenarioClientRequest request, String member, boolean add);
 
-    /** Removes this member from the voters, using the implementation's documented procedure. */
+    /** Removes this member from the Raft voters. Follows the documented procedure of the implementation under test. */
     void leave(ScenarioClientRequest request);
 
     void snapshot();
@@ -57,7 +57,7 @@ interface RaftScenarioMember {
     /** Schedules a crash just before the n-th disk write from now; 0 is the next one. */
     void crashAt(int operation);
 
-    /** Sets a hook that runs once, after this member starts to process entries and before it writes them. */
+    /** Sets a one-time hook that runs just before this member writes the next entries to its log. */
     void beforeAppend(Runnable hook);
 
     /** Kills the process, like {@code kill -9}. */

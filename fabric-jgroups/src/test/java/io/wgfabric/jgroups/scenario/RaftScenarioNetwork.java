@@ -69,12 +69,12 @@ final class RaftScenarioNetwork {
         return null;
     }
 
-    /** Holds all future messages of these types, or of every type if none is given. */
+    /** Delays all future messages of these types until the test releases them. No types means every type. */
     void hold(String from, String to, MessageType... types) {
         rules.add(new HoldRule(from, to, Set.copyOf(Arrays.asList(types))));
     }
 
-    /** Stops holding new messages. Messages that are already held stay held. */
+    /** Stops intercepting new messages. Messages that were already held back remain undelivered. */
     void stopHolding() {
         rules.clear();
     }

@@ -28,7 +28,9 @@ abstract class RaftScenarioTestBase {
         assertTrue(
                 implementation.equals("ours") || implementation.equals("stock"),
                 "fabric.raft must be 'ours' or 'stock'");
-        init(directory, implementation.equals("ours") ? FabricRaftScenarioMember::new : JGroupsRaftScenarioMember::new);
+        init(
+                directory,
+                implementation.equals("ours") ? BuiltInRaftScenarioMember::new : JGroupsRaftScenarioMember::new);
     }
 
     @AfterEach

@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.scenario;
 
-/** Thrown through a member's code to simulate its process being killed or halting. */
+/** An error that simulates the crash of a Raft member. It stands for a killed or halted process. */
 final class SimulatedCrash extends Error {
     private static final long serialVersionUID = 1;
 

@@ -8,7 +8,10 @@ import org.junit.jupiter.api.Test;
 /** Tests snapshot and log compaction scenarios. Section numbers refer to Ongaro's dissertation. */
 class SnapshotScenariosTest extends RaftScenarioTestBase {
 
-    /** A leader that does not know the term before its first entry sends a snapshot instead of guessing. */
+    /**
+     * Tests that log compaction on the leader does not truncate a follower's log. If compaction discarded the term of
+     * the preceding entry, the leader must send a snapshot instead of guessing.
+     */
     @Test
     void s11_leaderCompactionDoesNotTruncateFollowerLog() {
         cluster.bootstrap("A", "B", "C");
@@ -58,7 +61,10 @@ class SnapshotScenariosTest extends RaftScenarioTestBase {
         cluster.verify();
     }
 
-    /** If a crash leaves the snapshot and the log in disagreement, the snapshot wins (section 5.1). */
+    /**
+     * Tests that installing a snapshot is atomic across crashes. If the snapshot and the log disagree after a crash,
+     * the snapshot takes precedence (section 5.1).
+     */
     @Test
     void s13_snapshotInstallIsAtomicAcrossCrashes() {
         int operation = 0;

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDirFactory;
 
 /**
- * Creates temporary directories on tmpfs, if available, where syncs are free. These tests simulate process kills, which
- * leave files intact with or without a sync.
+ * Creates temporary directories on tmpfs to make fsync fast. Falls back to the default location if tmpfs is
+ * unavailable. These tests simulate process kills, which leave files intact with or without a sync.
  */
 final class TmpfsTempDirFactory implements TempDirFactory {
     private static final Path TMPFS = Path.of("/dev/shm");

@@ -50,7 +50,7 @@ class JGroupsMessageFilterTest {
                 serialize(new BytesMessage(null, new byte[7]).putHeader((short) 1, new TpHeader("any")))));
     }
 
-    /** JGroups needs these payloads to retransmit lost messages. */
+    /** Tests that the filter allows the payloads that JGroups needs for retransmission. */
     @Test
     void allowsDigestsAndBoundedSeqnoLists() throws Exception {
         SeqnoList missing = new SeqnoList(1_000, 4_711).add(4_712, 5_700);

@@ -41,7 +41,9 @@ class LogApplierTest {
     private final CountDownLatch applyLatch = new CountDownLatch(1);
     private final CountDownLatch encodeLatch = new CountDownLatch(1);
 
-    /** A replica that blocks in apply and in snapshot encoding until the test releases it. */
+    /**
+     * A state machine that blocks until the test releases it. Both applying a command and encoding a snapshot block.
+     */
     private final ReplicatedStateMachine blockingReplica = new ReplicatedStateMachine() {
         @Override
         public byte[] apply(long index, byte[] command) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Checks every frame against golden files, so that managers of different versions can interoperate. */
 class RaftFrameGoldenTest {
 
-    /** Returns the examples by golden file name. Add one for every new frame type. */
+    /** Returns sample Raft frames, keyed by golden file name. Add one for every new frame type. */
     private static Map<String, RaftFrame> examples() {
         byte[] bytes = "some bytes".getBytes(StandardCharsets.US_ASCII);
         return new TreeMap<>(Map.of(
@@ -80,7 +80,10 @@ class RaftFrameGoldenTest {
                         .toList());
     }
 
-    /** JGroups writes the magic number (class ID) before every address, so it is part of the wire format. */
+    /**
+     * Tests that the JGroups class ID (magic number) of member addresses is stable. JGroups writes it before every
+     * address, so it is part of the wire format.
+     */
     @Test
     void memberAddressRoundTripsWithStableMagicNumber() throws Exception {
         MemberAddress address = new MemberAddress("m1");

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks the on-disk Raft formats against golden files, so that later versions can read this version's data. */
+/** Checks the on-disk Raft formats against golden files. Later versions must be able to read this version's data. */
 class DiskFormatGoldenTest {
     private static final String FIRST_SEGMENT = "00000000000000000001.wal";
     private static final String SECOND_SEGMENT = "00000000000000000002.wal";
@@ -34,7 +34,7 @@ class DiskFormatGoldenTest {
     private static final RaftEntry INTERNAL = new RaftEntry(4, 2, RaftEntry.Kind.INTERNAL, 0, 0, text("internal"));
     private static final RaftEntry DROPPED = new RaftEntry(5, 2, RaftEntry.Kind.COMMAND, 1, 2, text("dropped"));
 
-    /** The offset of the last frame in the version 1 golden segment. */
+    /** The offset of the last frame in the golden log file for format version 1. */
     private static final int LAST_FRAME_OFFSET = 0x133;
 
     @TempDir
@@ -46,7 +46,7 @@ class DiskFormatGoldenTest {
 
     @BeforeEach
     void setUp() throws IOException {
-        disk = FileSystemDisk.open(directory);
+        disk = FileSystemRaftDisk.open(directory);
     }
 
     @AfterEach
@@ -66,7 +66,7 @@ class DiskFormatGoldenTest {
         assertEquals(GoldenFiles.describe(List.of(expected)), GoldenFiles.describe(log.entries()));
     }
 
-    /** Asserts that a file matches its golden file, and replaces it with the golden bytes. */
+    /** Asserts that a file matches its golden file. Then overwrites the tested file with the golden bytes. */
     private void checkFile(String goldenName, Object description, String fileName) throws IOException {
         Path file = directory.resolve(fileName);
         Files.write(file, GoldenFiles.check(goldenName, description, Files.readAllBytes(file)));
@@ -104,7 +104,10 @@ class DiskFormatGoldenTest {
         }
     }
 
-    /** Version 1 has no sync markers, so an invalid last frame is corrupt unless part of it was never written. */
+    /**
+     * Verifies that a log segment in format 1 is still readable. That format has no sync markers, so only a partly
+     * written last frame is tolerated as a torn write.
+     */
     @Test
     void readsVersion1SegmentAndContinuesInNewSegment() throws IOException {
         byte[] golden = GoldenFiles.read("wal/segment");

@@ -149,7 +149,10 @@ class WriteAheadLogTest {
         assertEquals(3, load().entries().size());
     }
 
-    /** A disk may write the pages of one sync in any order, so a power failure can lose any of them. */
+    /**
+     * Verifies that recovery discards an unsynced write with missing pages. A disk may write the pages of one sync in
+     * any order, so a power failure can lose any of them.
+     */
     @Test
     void discardsUnsyncedWriteWithAnyPagesMissing() throws IOException {
         int page = 512;
@@ -375,7 +378,7 @@ class WriteAheadLogTest {
 
     @Test
     void recoversFromCrashBetweenSegmentDeletions() throws IOException {
-        try (WriteAheadLog wal = WriteAheadLog.open(FileSystemDisk.open(directory), "cluster/a", 150)) {
+        try (WriteAheadLog wal = WriteAheadLog.open(FileSystemRaftDisk.open(directory), "cluster/a", 150)) {
             wal.append(commands(1, 3, 1), 0);
             wal.append(commands(4, 4, 1), 0);
             wal.append(commands(3, 5, 2), 0);

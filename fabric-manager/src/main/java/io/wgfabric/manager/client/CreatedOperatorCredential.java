@@ -7,7 +7,7 @@ import io.wgfabric.core.wire.CreateOperatorResponse;
 import io.wgfabric.manager.storage.OperatorCredentialFile;
 
 /**
- * An operator that was just created.
+ * A newly created API credential.
  *
  * @param access the role: {@code viewer}, {@code operator} or {@code admin}
  * @param file the contents of its operator file, which hold the only copy of its secret

@@ -89,13 +89,16 @@ import tools.jackson.databind.node.JsonNodeFactory;
  * takes effect at most once. Every operation throws {@link FabricClientException} if it fails; unless that
  * {@linkplain FabricClientException#isRejection is a rejection}, a change may still have been applied. It throws
  * {@link java.io.UncheckedIOException} if the operator file can no longer be read or its sign-in cannot be renewed.
- * Without a quorum, a read may succeed with a {@linkplain Response#isStale stale} response.
+ * Without a quorum, a read may succeed with a {@linkplain ManagerResponse#isStale stale} response.
  *
  * <p><b>Thread safety.</b> A client is thread-safe and reuses its connections, so share one. Calls block. It does not
  * need to be closed.
  */
 public final class FabricClient {
-    /** Ignores the fields that a newer manager adds, and defaults those that an older one omits. */
+    /**
+     * A lenient JSON reader for manager responses. It ignores fields that a newer manager adds, and uses defaults for
+     * fields that an older one omits.
+     */
     private static final ObjectReader READER = Json.mapper()
             .reader()
             .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
@@ -113,13 +116,13 @@ public final class FabricClient {
     }
 
     /**
-     * Creates a client from an operator file, as written by {@code fabric operator create}, without contacting a
-     * manager. If the file is writable, the client saves new manager addresses, CAs and ID tokens in it.
+     * Creates a client from an API credential file. {@code fabric operator create} writes such files. This method does
+     * not contact a manager. If the file is writable, the client saves new manager addresses, CAs and ID tokens in it.
      *
      * @throws IOException if the file is missing or malformed, or its sign-in cannot be renewed
      */
     public static FabricClient open(Path operatorFile) throws IOException {
-        OperatorConnection connection = new OperatorConnection(operatorFile);
+        OperatorApiConnection connection = new OperatorApiConnection(operatorFile);
         return new FabricClient(connection::client, connection::saveManagers, () -> {});
     }
 
@@ -129,243 +132,256 @@ public final class FabricClient {
     }
 
     /**
-     * Returns a client that shares this one's connections and calls the listener on each read that no quorum confirmed.
+     * Returns a client that reports possibly stale reads to the listener. These are reads that no quorum confirmed. The
+     * new client shares this client's connections.
      */
     public FabricClient withStaleListener(Runnable listener) {
         return new FabricClient(transport, managersListener, listener);
     }
 
     /** Returns a summary of the cluster, as seen by the manager that responds. */
-    public Response<StatusResponse> getStatus() {
+    public ManagerResponse<StatusResponse> getStatus() {
         return get("/v1/status", StatusResponse.class);
     }
 
     /** Lists the nodes, including devices, ordered by ID. */
-    public Response<List<NodeInfo>> listNodes() {
+    public ManagerResponse<List<NodeInfo>> listNodes() {
         return list("/v1/nodes", NodeInfo.class);
     }
 
     /** Lists the nodes, including those that were removed recently. */
-    public Response<List<NodeInfo>> listNodesIncludingRemoved() {
+    public ManagerResponse<List<NodeInfo>> listNodesIncludingRemoved() {
         return list("/v1/nodes?all=true", NodeInfo.class);
     }
 
-    public Response<NodeInfo> getNode(String node) {
+    public ManagerResponse<NodeInfo> getNode(String node) {
         return get(nodePath(node), NodeInfo.class);
     }
 
     /** Returns a node, even if it was removed recently. */
-    public Response<NodeInfo> getNodeIncludingRemoved(String node) {
+    public ManagerResponse<NodeInfo> getNodeIncludingRemoved(String node) {
         return get(nodePath(node) + "?all=true", NodeInfo.class);
     }
 
     /** Lists a node's tunnels to other nodes, and whether each is direct or relayed. */
-    public Response<List<PairInfo>> listPairs(String node) {
+    public ManagerResponse<List<PairInfo>> listPairs(String node) {
         return list(nodePath(node) + "/pairs", PairInfo.class);
     }
 
     /** Approves a pending node. */
-    public Response<NodeInfo> approveNode(String node) {
+    public ManagerResponse<NodeInfo> approveNode(String node) {
         return call("POST", nodePath(node) + "/approve", null, NodeInfo.class);
     }
 
-    /** Quarantines a node for a duration or, if that is null, until it is released. */
-    public Response<NodeInfo> quarantineNode(String node, String reason, @Nullable Duration duration) {
+    /** Quarantines a node for the given duration. With a null duration, the node stays quarantined until released. */
+    public ManagerResponse<NodeInfo> quarantineNode(String node, String reason, @Nullable Duration duration) {
         QuarantineRequest request = new QuarantineRequest(reason, duration == null ? null : duration.toSeconds());
         return call("POST", nodePath(node) + "/quarantine", request, NodeInfo.class);
     }
 
     /** Releases a node from quarantine. */
-    public Response<NodeInfo> releaseNode(String node) {
+    public ManagerResponse<NodeInfo> releaseNode(String node) {
         return call("POST", nodePath(node) + "/release", null, NodeInfo.class);
     }
 
     /** Starts a rotation of a node's WireGuard keys. */
-    public Response<NodeInfo> rotateNodeKeys(String node) {
+    public ManagerResponse<NodeInfo> rotateNodeKeys(String node) {
         return call("POST", nodePath(node) + "/rotate", null, NodeInfo.class);
     }
 
-    /** Readmits a node whose certificate expired too long ago to be renewed automatically. */
-    public Response<NodeInfo> renewNode(String node) {
+    /** Allows a node to renew a long-expired certificate. Such a certificate cannot be renewed automatically. */
+    public ManagerResponse<NodeInfo> renewNode(String node) {
         return call("POST", nodePath(node) + "/renew", null, NodeInfo.class);
     }
 
-    public Response<NodeInfo> renameNode(String node, NodeName name) {
+    public ManagerResponse<NodeInfo> renameNode(String node, NodeName name) {
         return call("PUT", nodePath(node) + "/name", new RenameNodeRequest(name), NodeInfo.class);
     }
 
     /** Replaces all tags of a node. */
-    public Response<NodeInfo> setTags(String node, Set<String> tags) {
+    public ManagerResponse<NodeInfo> setTags(String node, Set<String> tags) {
         return call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
     }
 
     /** Sets whether a node is a hub, which relays traffic between nodes that have no direct tunnel. */
-    public Response<NodeInfo> setHub(String node, boolean hub) {
+    public ManagerResponse<NodeInfo> setHub(String node, boolean hub) {
         return call("PUT", nodePath(node) + "/hub", new SetHubRequest(hub), NodeInfo.class);
     }
 
     /** Replaces a node's approved routes. With {@code sameSite}, it is a standby for other routers of the subnets. */
-    public Response<NodeInfo> approveRoutes(String node, List<Prefix> routes, boolean sameSite) {
+    public ManagerResponse<NodeInfo> approveRoutes(String node, List<Prefix> routes, boolean sameSite) {
         String path = nodePath(node) + "/routes?same-site=" + sameSite;
         return call("PUT", path, new SetRoutesRequest(routes), NodeInfo.class);
     }
 
-    /** Permanently removes a node and, unless {@code keepToken} is set, revokes its join token. */
-    public Response<?> removeNode(String node, @Nullable String reason, boolean keepToken) {
+    /** Permanently removes a node. Also revokes the node's join token unless {@code keepToken} is set. */
+    public ManagerResponse<?> removeNode(String node, @Nullable String reason, boolean keepToken) {
         String query = "?keep-token=" + keepToken + (reason == null ? "" : "&reason=" + encode(reason));
         return call("DELETE", nodePath(node) + query, null, JsonNode.class);
     }
 
     /** Lists the devices (WireGuard clients without an agent), ordered by ID. */
-    public Response<List<NodeInfo>> listDevices() {
+    public ManagerResponse<List<NodeInfo>> listDevices() {
         return listNodes()
                 .select(nodes -> nodes.asArray().removeIf(node -> !node.has("device")), listOf(NodeInfo.class));
     }
 
     /** Adds a device (a WireGuard client without an agent). Its configuration is returned only once. */
-    public Response<AddDeviceResponse> addDevice(AddDeviceRequest request) {
+    public ManagerResponse<AddDeviceResponse> addDevice(AddDeviceRequest request) {
         return call("POST", "/v1/devices", request, AddDeviceResponse.class);
     }
 
     /** Imports the peers of a WireGuard server as devices. Admins only. */
-    public Response<GatewayList> importDevices(DeviceImportRequest request) {
+    public ManagerResponse<GatewayList> importDevices(DeviceImportRequest request) {
         return call("POST", "/v1/devices/import", request, GatewayList.class);
     }
 
     /** Returns the gateway nodes through which WireGuard clients without an agent connect. */
-    public Response<GatewayList> getGateways() {
+    public ManagerResponse<GatewayList> getGateways() {
         return get("/v1/gateways", GatewayList.class);
     }
 
-    /** Changes which nodes accept agentless WireGuard clients, or their endpoint or key. Admins only. */
-    public Response<GatewayList> setGateways(SetGatewaysRequest request) {
+    /**
+     * Configures the gateways for agentless WireGuard clients. The request can change the gateway nodes, their endpoint
+     * or their key. Admins only.
+     */
+    public ManagerResponse<GatewayList> setGateways(SetGatewaysRequest request) {
         return call("PUT", "/v1/gateways", request, GatewayList.class);
     }
 
     /** Creates a join token. The token itself is returned only once. */
-    public Response<CreateTokenResponse> createToken(CreateTokenRequest request) {
+    public ManagerResponse<CreateTokenResponse> createToken(CreateTokenRequest request) {
         return call("POST", "/v1/tokens", request, CreateTokenResponse.class);
     }
 
     /** Lists the join tokens, ordered by ID, without their secrets. */
-    public Response<List<TokenInfo>> listTokens() {
+    public ManagerResponse<List<TokenInfo>> listTokens() {
         return list("/v1/tokens", TokenInfo.class);
     }
 
     /** Returns a join token and the nodes that joined with it. */
-    public Response<TokenDetails> getToken(String id) {
+    public ManagerResponse<TokenDetails> getToken(String id) {
         return get("/v1/tokens/" + encode(id), TokenDetails.class);
     }
 
     /** Revokes a join token. With {@code cascade}, also quarantines the nodes that joined with it. */
-    public Response<TokenInfo> revokeToken(String id, boolean cascade) {
+    public ManagerResponse<TokenInfo> revokeToken(String id, boolean cascade) {
         return call("DELETE", "/v1/tokens/" + encode(id) + "?cascade=" + cascade, null, TokenInfo.class);
     }
 
     /** Returns the topology, hubs, key rotation interval and PSK setting. */
-    public Response<MeshResponse> getMesh() {
+    public ManagerResponse<MeshResponse> getMesh() {
         return get("/v1/mesh", MeshResponse.class);
     }
 
-    /** Sets the topology and the key rotation interval, which is null for on demand. Admins only. */
-    public Response<MeshResponse> setMesh(MeshSettingsRequest settings) {
+    /** Sets the topology and the key rotation interval. A null interval disables scheduled rotation. Admins only. */
+    public ManagerResponse<MeshResponse> setMesh(MeshSettingsRequest settings) {
         return call("PUT", "/v1/mesh", settings, MeshResponse.class);
     }
 
-    /** Enables or disables PSKs, which rotates the keys of every node. Admins only. */
-    public Response<MeshResponse> setPresharedKeys(boolean enabled) {
+    /** Enables or disables WireGuard pre-shared keys. This rotates the keys of every node. Admins only. */
+    public ManagerResponse<MeshResponse> setPresharedKeys(boolean enabled) {
         return call("PUT", "/v1/mesh/preshared-keys", new SetPresharedKeysRequest(enabled), MeshResponse.class);
     }
 
-    /** Returns the access policy, if any, and the nodes that do not enforce it. */
-    public Response<PolicyResponse> getPolicy() {
+    /** Returns the access policy, if any. The response also lists the nodes that do not enforce it. */
+    public ManagerResponse<PolicyResponse> getPolicy() {
         return get("/v1/policy", PolicyResponse.class);
     }
 
-    /** Sets the access policy if its tests pass. Admins only. */
-    public Response<PolicyImpact> setPolicy(AccessPolicy policy) {
+    /** Sets the access policy. The test cases that the policy contains must pass. Admins only. */
+    public ManagerResponse<PolicyImpact> setPolicy(AccessPolicy policy) {
         return call("PUT", "/v1/policy", policy, PolicyImpact.class);
     }
 
-    /** Sets the access policy from raw {@link Response#json}, preserving its unknown fields. Admins only. */
-    public Response<PolicyImpact> setPolicyJson(JsonNode policy) {
+    /** Sets the access policy from JSON. Fields unknown to this client are preserved. Admins only. */
+    public ManagerResponse<PolicyImpact> setPolicyJson(JsonNode policy) {
         return call("PUT", "/v1/policy", policy, PolicyImpact.class);
     }
 
-    /** Removes the access policy, which allows all traffic between nodes. Admins only. */
-    public Response<PolicyImpact> removePolicy() {
+    /** Removes the access policy. All traffic between nodes is then allowed. Admins only. */
+    public ManagerResponse<PolicyImpact> removePolicy() {
         return call("DELETE", "/v1/policy", null, PolicyImpact.class);
     }
 
-    /** Runs a policy's tests and returns its impact without applying it. */
-    public Response<PolicyImpact> testPolicy(AccessPolicy policy) {
+    /** Tests an access policy without applying it. Runs the policy's tests and returns its impact. */
+    public ManagerResponse<PolicyImpact> testPolicy(AccessPolicy policy) {
         return call("POST", "/v1/policy/test", policy, PolicyImpact.class);
     }
 
     /** Explains whether a connection between nodes or addresses is allowed on a port such as {@code tcp/5432}. */
-    public Response<PolicyExplanation> explainPolicy(String from, String to, String port) {
+    public ManagerResponse<PolicyExplanation> explainPolicy(String from, String to, String port) {
         String query = "?from=" + encode(from) + "&to=" + encode(to) + "&port=" + encode(port);
         return get("/v1/policy/explain" + query, PolicyExplanation.class);
     }
 
     /** Lists the recent versions of the access policy, with the active one last. */
-    public Response<List<PolicyVersionInfo>> listPolicyVersions() {
+    public ManagerResponse<List<PolicyVersionInfo>> listPolicyVersions() {
         return get("/v1/policy/versions", JsonNode.class)
                 .select(body -> body.path("versions"), listOf(PolicyVersionInfo.class));
     }
 
     /** Returns the DNS domain, names and upstreams. */
-    public Response<DnsResponse> getDns() {
+    public ManagerResponse<DnsResponse> getDns() {
         return get("/v1/dns", DnsResponse.class);
     }
 
     /** Adds a DNS record whose target is an address or a node name. */
-    public Response<DnsResponse> addDnsRecord(NodeName name, String target) {
+    public ManagerResponse<DnsResponse> addDnsRecord(NodeName name, String target) {
         return call("POST", "/v1/dns/records", new AddDnsRecordRequest(name, target), DnsResponse.class);
     }
 
     /** Removes all DNS records with a name. */
-    public Response<DnsResponse> removeDnsRecords(String name) {
+    public ManagerResponse<DnsResponse> removeDnsRecords(String name) {
         return call("DELETE", "/v1/dns/records/" + encode(name), null, DnsResponse.class);
     }
 
     /** Sets the cluster's DNS domain. Admins only. */
-    public Response<DnsResponse> setDnsDomain(String domain) {
+    public ManagerResponse<DnsResponse> setDnsDomain(String domain) {
         return call("PUT", "/v1/dns/domain", new SetDomainRequest(domain), DnsResponse.class);
     }
 
     /** Sets the DNS servers of a private domain. An empty list removes the upstream. Admins only. */
-    public Response<DnsResponse> setDnsUpstream(DnsSettings.Upstream upstream) {
+    public ManagerResponse<DnsResponse> setDnsUpstream(DnsSettings.Upstream upstream) {
         return call("PUT", "/v1/dns/upstreams", upstream, DnsResponse.class);
     }
 
     /** Lists the address pools in allocation order. */
-    public Response<List<PoolUsage>> listPools() {
+    public ManagerResponse<List<PoolUsage>> listPools() {
         return list("/v1/ipam/pools", PoolUsage.class);
     }
 
     /** Adds an address pool. Admins only. */
-    public Response<PoolUsage> addPool(Prefix pool) {
+    public ManagerResponse<PoolUsage> addPool(Prefix pool) {
         return call("POST", "/v1/ipam/pools", new AddPoolRequest(pool), PoolUsage.class);
     }
 
-    /** Lists the addresses that are leased, reserved or not yet reusable after release, in ascending order. */
-    public Response<List<AddressInfo>> listAddresses() {
+    /**
+     * Lists the unavailable overlay addresses in ascending order. These are leased, reserved, or released too recently
+     * to be reused.
+     */
+    public ManagerResponse<List<AddressInfo>> listAddresses() {
         return list("/v1/ipam/addresses", AddressInfo.class);
     }
 
     /** Reserves an address for a node name. */
-    public Response<AddressInfo> reserveAddress(Address address, NodeName name) {
+    public ManagerResponse<AddressInfo> reserveAddress(Address address, NodeName name) {
         return call("POST", "/v1/ipam/reservations", new ReserveAddressRequest(address, name), AddressInfo.class);
     }
 
-    /** Frees an address that is reserved, or that was released recently and is not yet reusable. */
-    public Response<AddressInfo> releaseAddress(Address address) {
+    /**
+     * Makes an address available for allocation again. The address must be reserved, or recently released and not yet
+     * reusable.
+     */
+    public ManagerResponse<AddressInfo> releaseAddress(Address address) {
         return call("DELETE", "/v1/ipam/addresses/" + encode(address.toString()), null, AddressInfo.class);
     }
 
-    /** Creates an operator. The secret is generated locally, and the managers receive only its hash. Admins only. */
-    public Response<CreatedOperatorCredential> createOperator(String name, AccessLevel access) {
+    /**
+     * Creates an API credential (operator). The secret is generated locally, and the managers receive only its hash.
+     * Admins only.
+     */
+    public ManagerResponse<CreatedOperatorCredential> createOperator(String name, AccessLevel access) {
         OperatorCredential credential = OperatorCredential.generate();
         CreateOperatorRequest request =
                 new CreateOperatorRequest(credential.id(), name, access.text(), credential.hash());
@@ -376,63 +392,63 @@ public final class FabricClient {
     }
 
     /** Lists the operators, ordered by ID. */
-    public Response<List<OperatorInfo>> listOperators() {
+    public ManagerResponse<List<OperatorInfo>> listOperators() {
         return list("/v1/operators", OperatorInfo.class);
     }
 
     /** Revokes an operator by name or ID. Admins only. */
-    public Response<?> revokeOperator(String operator) {
+    public ManagerResponse<?> revokeOperator(String operator) {
         return call("DELETE", "/v1/operators/" + encode(operator), null, JsonNode.class);
     }
 
     /** Returns the identity provider settings, if any. */
-    public Response<IdentityProviderResponse> getIdentityProvider() {
+    public ManagerResponse<IdentityProviderResponse> getIdentityProvider() {
         return get("/v1/identity-provider", IdentityProviderResponse.class);
     }
 
     /** Sets the identity provider. Admins only. */
-    public Response<IdentityProviderResponse> setIdentityProvider(IdentityProviderSettings settings) {
+    public ManagerResponse<IdentityProviderResponse> setIdentityProvider(IdentityProviderSettings settings) {
         return call("PUT", "/v1/identity-provider", settings, IdentityProviderResponse.class);
     }
 
     /** Removes the identity provider, which revokes access for all its users. Admins only. */
-    public Response<IdentityProviderResponse> removeIdentityProvider() {
+    public ManagerResponse<IdentityProviderResponse> removeIdentityProvider() {
         return call("DELETE", "/v1/identity-provider", null, IdentityProviderResponse.class);
     }
 
     /** Returns the caller's name and role, and the identity provider with which users can sign in. */
-    public Response<SignInOptions> getSignInOptions() {
+    public ManagerResponse<SignInOptions> getSignInOptions() {
         return get("/v1/sign-in", SignInOptions.class);
     }
 
     /** Creates a single-use link that signs in to the web UI as the calling operator. */
-    public Response<SignInLink> createSignInLink() {
+    public ManagerResponse<SignInLink> createSignInLink() {
         return call("POST", "/v1/sign-in/links", null, SignInLink.class);
     }
 
-    /** Lists the token, netmap and CA signing keys. */
-    public Response<List<SigningKeyInfo>> listSigningKeys() {
+    /** Lists the cluster's signing keys. They sign join tokens, netmaps and certificates. */
+    public ManagerResponse<List<SigningKeyInfo>> listSigningKeys() {
         return list("/v1/signing-keys", SigningKeyInfo.class);
     }
 
     /** Starts a signing key rotation, which completes automatically. Admins only. */
-    public Response<SigningKeyInfo> rotateSigningKey(SigningKeyType key) {
+    public ManagerResponse<SigningKeyInfo> rotateSigningKey(SigningKeyType key) {
         return call("POST", "/v1/signing-keys/" + key.text() + "/rotate", null, SigningKeyInfo.class);
     }
 
-    /** Retires an old generation of a signing key, which invalidates everything it signed. Admins only. */
-    public Response<SigningKeyInfo> retireSigningKey(SigningKeyType key, int generation) {
+    /** Retires an old version of a signing key. Everything signed with that version becomes invalid. Admins only. */
+    public ManagerResponse<SigningKeyInfo> retireSigningKey(SigningKeyType key, int generation) {
         String path = "/v1/signing-keys/" + key.text() + "/retire";
         return call("POST", path, new RetireKeyRequest(generation), SigningKeyInfo.class);
     }
 
     /** Replaces the key that encrypts the cluster's secrets, and re-encrypts them. Admins only. */
-    public Response<SealingKeyRotationResponse> rotateSealingKey() {
+    public ManagerResponse<SealingKeyRotationResponse> rotateSealingKey() {
         return call("POST", "/v1/sealing-key/rotate", null, SealingKeyRotationResponse.class);
     }
 
-    /** Resets the time in the replicated state to the time on which the managers' clocks agree. Admins only. */
-    public Response<SetTimeResponse> resetTime() {
+    /** Resets the cluster's stored time to match the managers' clocks. Admins only. */
+    public ManagerResponse<SetTimeResponse> resetTime() {
         return call("POST", "/v1/time", null, SetTimeResponse.class);
     }
 
@@ -443,7 +459,7 @@ public final class FabricClient {
      * @param after the entry number after which to start; null for the latest entries
      * @param limit the maximum number of entries, from 1 to 1000
      */
-    public Response<AuditPage> readAuditLog(boolean nodeLog, @Nullable Long after, int limit) {
+    public ManagerResponse<AuditPage> readAuditLog(boolean nodeLog, @Nullable Long after, int limit) {
         String query = "?nodes=" + nodeLog + "&limit=" + limit + (after == null ? "" : "&after=" + after);
         return get("/v1/audit" + query, AuditPage.class);
     }
@@ -457,16 +473,16 @@ public final class FabricClient {
         }
     }
 
-    private <T> Response<T> get(String path, Class<T> type) {
+    private <T> ManagerResponse<T> get(String path, Class<T> type) {
         return call("GET", path, null, type);
     }
 
-    private <T> Response<T> call(String method, String path, @Nullable Object body, Class<T> type) {
+    private <T> ManagerResponse<T> call(String method, String path, @Nullable Object body, Class<T> type) {
         JsonNode response = send(transport.get(), method, path, body);
-        return new Response<>(response, isStale(response), json -> decode(json, type));
+        return new ManagerResponse<>(response, isStale(response), json -> decode(json, type));
     }
 
-    private <T> Response<List<T>> list(String path, Class<T> itemType) {
+    private <T> ManagerResponse<List<T>> list(String path, Class<T> itemType) {
         ControlPlaneClient client = transport.get();
         ArrayNode items = JsonNodeFactory.instance.arrayNode();
         boolean stale = false;
@@ -476,7 +492,7 @@ public final class FabricClient {
             page.path("items").forEach(items::add);
             stale |= isStale(page);
             if (!page.path("next").isString()) {
-                return new Response<>(items, stale, listOf(itemType));
+                return new ManagerResponse<>(items, stale, listOf(itemType));
             }
             query = (path.contains("?") ? "&after=" : "?after=")
                     + encode(page.path("next").asString());
@@ -511,7 +527,7 @@ public final class FabricClient {
         return response.path("stale").asBoolean(false);
     }
 
-    /** Decodes with data binding, because {@code JsonRecordCodec} does not support unwrapped components. */
+    /** Decodes JSON with Jackson data binding. {@code JsonRecordCodec} does not support {@code @JsonUnwrapped}. */
     private static <T> T decode(JsonNode json, Class<T> type) {
         return READER.forType(type).readValue(json);
     }

@@ -49,7 +49,7 @@ public final class FabricClientException extends RuntimeException {
         return failure.is(reason);
     }
 
-    /** Returns whether a manager rejected the request, so that nothing changed and a retry would fail too. */
+    /** Returns whether a manager rejected the request. If so, nothing changed and a retry would fail too. */
     public boolean isRejection() {
         return failure.isRejection();
     }

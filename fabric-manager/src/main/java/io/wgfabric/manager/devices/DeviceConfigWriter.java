@@ -19,24 +19,30 @@ import org.jspecify.annotations.Nullable;
  * restrictions. Immutable.
  */
 public final class DeviceConfigWriter {
-    /** The IPv6 minimum MTU, which fits through mobile networks and other tunnels. */
+    /**
+     * The tunnel MTU in generated client configurations. This is the IPv6 minimum, which fits through mobile networks
+     * and other tunnels.
+     */
     private static final int MTU = 1280;
 
     private static final int KEEPALIVE_SECONDS = 25;
 
-    /** Interface names are limited to 15 characters, of which four are reserved for the suffix of a second file. */
+    /** The maximum length of a tunnel name. It leaves four of an interface name's 15 characters for a suffix. */
     private static final int MAX_NAME_LENGTH = 11;
 
     private static final Pattern RESERVED_NAME =
             Pattern.compile("[0-9].*|con|prn|aux|nul|(com|lpt)[0-9]|all|default|lo", Pattern.CASE_INSENSITIVE);
 
     /**
-     * An unrouted IPv6 address for a device that has none, so that its IPv6 traffic cannot bypass the tunnel. Without
-     * an IPv6 address, NetworkManager leaks IPv6 around a full tunnel.
+     * A placeholder IPv6 address for IPv4-only devices. It is not routed, and keeps IPv6 traffic from bypassing the
+     * tunnel. Without an IPv6 address, NetworkManager leaks IPv6 around a full tunnel.
      */
     private static final Address PLACEHOLDER_IPV6 = Address.parse("fd77:6766:6162::1");
 
-    /** Routing table and firewall mark of a full tunnel, the same as in wg-quick. */
+    /**
+     * The routing table number for sending all traffic through the tunnel. As in wg-quick, it is also the firewall
+     * mark.
+     */
     private static final int ROUTING_TABLE = 51_820;
 
     /** The target platform, which determines the configuration file format. */
@@ -52,7 +58,9 @@ public final class DeviceConfigWriter {
     private final @Nullable String privateKey;
     private final @Nullable String presharedKey;
 
-    /** Creates a writer for one device, whose private key is null if the device generated its own. */
+    /**
+     * Creates a configuration writer for one device. {@code key} is null if the device generated its own private key.
+     */
     public DeviceConfigWriter(DeviceConfig config, @Nullable PrivateKey key) {
         this.config = config;
         gateways = config.gateways();
@@ -61,7 +69,7 @@ public final class DeviceConfigWriter {
         presharedKey = preshared == null ? null : Base64.getEncoder().encodeToString(preshared.toArray());
     }
 
-    /** Converts a device name to a tunnel and file name that all WireGuard clients accept. */
+    /** Returns a device's tunnel name, which is valid in all WireGuard clients. It also names the file. */
     public static String tunnelName(NodeName device) {
         String name = RESERVED_NAME.matcher(device.text()).matches() ? "wg-" + device : device.text();
         return name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH));
@@ -165,7 +173,9 @@ public final class DeviceConfigWriter {
         return privateKey == null ? line("# " + prefix, "<the device's private key>") : line(prefix, privateKey);
     }
 
-    /** Returns a configuration line, or an empty string if the value is null: clients reject keys without a value. */
+    /**
+     * Formats one line of a configuration file. Empty for a null value, because clients reject keys without a value.
+     */
     private static String line(String prefix, @Nullable Object value) {
         return value == null ? "" : prefix + value + "\n";
     }

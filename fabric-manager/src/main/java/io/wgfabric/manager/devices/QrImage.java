@@ -4,7 +4,7 @@ import io.nayuki.qrcodegen.QrCode;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
-/** A QR code (ISO/IEC 18004), rendered dark on light regardless of the surrounding colors. Immutable. */
+/** A QR code image (ISO/IEC 18004). It is always dark on light, regardless of the surrounding colors. Immutable. */
 public final class QrImage {
     /** The capacity of QR code version 20 at error correction level L. Cameras often fail to scan denser codes. */
     public static final int MAX_BYTES = 858;
@@ -28,7 +28,7 @@ public final class QrImage {
                 : Optional.of(new QrImage(QrCode.encodeBinary(bytes, QrCode.Ecc.LOW)));
     }
 
-    /** Renders the QR code for a terminal, with two modules per character. */
+    /** Renders the QR code as text for a terminal. Each character shows two QR modules (squares). */
     public String text() {
         StringBuilder text = new StringBuilder();
         for (int y = -MARGIN; y < code.size + MARGIN; y += 2) {

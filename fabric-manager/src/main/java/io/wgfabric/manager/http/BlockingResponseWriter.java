@@ -20,7 +20,7 @@ final class BlockingResponseWriter implements RestResponse.StreamOutput {
     private static final long WRITE_TIMEOUT_SECONDS = 60;
     private static final ThreadPoolExecutor WRITERS = newWriterPool();
 
-    /** The HTTP server's side of one response. Methods block and are called sequentially. */
+    /** The output channel for one HTTP response. Methods block and are called sequentially. */
     interface ResponseChannel {
         /** Starts the response, given the body length in bytes or -1 for a stream. */
         OutputStream open(RestResponse response, int length) throws IOException;
@@ -107,7 +107,7 @@ final class BlockingResponseWriter implements RestResponse.StreamOutput {
         }
     }
 
-    /** Marks the pending write as finished, and returns whether the response was ended during that write. */
+    /** Marks the pending write as finished. Returns true if {@link #end} has been called. */
     private synchronized boolean finishWrite() {
         writer = null;
         writing = false;

@@ -47,7 +47,10 @@ public final class FabricServlet extends HttpServlet {
         handler.handle(request).thenAccept(response -> BlockingResponseWriter.send(response, channel));
     }
 
-    /** Writes to a servlet response until it completes, after which the container reuses it for another client. */
+    /**
+     * An output stream for an asynchronous servlet response. It stops writing once the response completes, because the
+     * container then reuses the response for another client.
+     */
     private static final class ServletChannel extends OutputStream
             implements BlockingResponseWriter.ResponseChannel, AsyncListener {
         private final AsyncContext async;

@@ -39,7 +39,10 @@ public record RestRequest(
         /** Disables the timeout for the current response. */
         default void disableTimeout() {}
 
-        /** Reserves buffer space until the client has read the response, and returns whether it was available. */
+        /**
+         * Tries to reserve buffer space for a response. The space is held until the client has read the response.
+         * Returns whether it was available.
+         */
         default boolean tryReserve(int bytes) {
             return true;
         }

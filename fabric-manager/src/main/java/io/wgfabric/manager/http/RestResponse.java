@@ -28,15 +28,18 @@ public record RestResponse(
          */
         void write(ByteBuffer bytes, boolean last, Consumer<@Nullable Throwable> callback);
 
-        /** Ends the response, once: with null after the final write, or with a failure to abort the connection. */
+        /**
+         * Ends the response normally if {@code failure} is null, and otherwise aborts the connection.
+         * Call it once; to end normally, call it after the final write.
+         */
         void end(@Nullable Throwable failure);
 
         /** Sets the listener for client disconnects. A server that cannot detect them fails the next write instead. */
         default void onDisconnect(Consumer<Throwable> listener) {}
 
         /**
-         * Sends a liveness probe that the client's HTTP library acknowledges automatically (PING, RFC 9113 section
-         * 6.7). If the server does not support this, nodes send heartbeats instead.
+         * Sends an HTTP/2 PING to check that the client is alive (RFC 9113 section 6.7). The client's HTTP library
+         * acknowledges it automatically. If the server does not support PING, nodes send heartbeats instead.
          *
          * @return a check for whether any data has arrived from the client since; always false if no probe was sent
          */
@@ -45,7 +48,7 @@ public record RestResponse(
         }
     }
 
-    /** Omits the body, which may contain secrets. */
+    /** Returns a string with only the HTTP status. The body is omitted because it may contain secrets. */
     @Override
     public String toString() {
         return "Response[" + status + "]";

@@ -169,7 +169,7 @@ public final class OpenIdClient {
                 new AuthorizationCodeGrant(new AuthorizationCode(code), attempt.redirectUri(), attempt.verifier())));
     }
 
-    /** Exchanges a refresh token for new tokens, which the provider allows only while the account is enabled. */
+    /** Exchanges a refresh token for new tokens. The identity provider refuses if the account is disabled. */
     public Tokens refresh(String refreshToken) throws IOException {
         Tokens refreshed = extractTokens(requestTokens(new RefreshTokenGrant(new RefreshToken(refreshToken))));
         return refreshed.refreshToken() == null ? new Tokens(refreshed.idToken(), refreshToken) : refreshed;

@@ -23,7 +23,7 @@ import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionsResponse;
 import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.List;
 import java.util.Objects;
@@ -33,10 +33,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for the access policy. */
-record AccessPolicyResource(RestApiContext context, AsyncResponder support) {
+final class AccessPolicyResource {
     /** An access policy that allows all traffic, which is equivalent to having no policy. */
     private static final AccessPolicy ALLOW_ALL = new AccessPolicy(
             null, List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.ANY), null)), null);
+
+    private final RestApiContext context;
+    private final AsyncRestResponder support;
+
+    AccessPolicyResource(RestApiContext context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
 
     private static List<PolicyVersion> versions(FabricView view) {
         return view.cluster().map(Cluster::policyVersions).orElse(List.of());
@@ -202,7 +210,7 @@ record AccessPolicyResource(RestApiContext context, AsyncResponder support) {
         return new PolicyExplanation(false, "no rule allows " + ports + " from " + from + " to " + to + warning, null);
     }
 
-    /** Resolves a node name, ID or address to a node, or otherwise to a routed subnet or the internet. */
+    /** Parses a traffic source or destination: a node's name, ID or address, a subnet, or {@code internet}. */
     private static TrafficEndpoint resolveParty(FabricView view, String text) {
         if (text.equals(PolicySelector.INTERNET.value())) {
             return TrafficEndpoint.of(Prefix.parse("0.0.0.0/0"));

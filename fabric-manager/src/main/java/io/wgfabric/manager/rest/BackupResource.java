@@ -3,19 +3,19 @@ package io.wgfabric.manager.rest;
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.overloaded;
 
 import io.wgfabric.core.state.model.FabricState;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.Semaphore;
 
-/** Handles {@code GET /v1/backup}: returns an encrypted copy of the latest quorum-confirmed state. */
+/** Handles {@code GET /v1/backup}. The response is an encrypted copy of the latest quorum-confirmed state. */
 final class BackupResource {
-    /** Allows only one backup at a time, because each uses several times the state's size in memory. */
+    /** Allows only one backup at a time. A backup needs several times as much memory as the cluster state. */
     private final Semaphore permit = new Semaphore(1);
 
     private final RestApiContext context;
-    private final AsyncResponder support;
+    private final AsyncRestResponder support;
 
-    BackupResource(RestApiContext context, AsyncResponder support) {
+    BackupResource(RestApiContext context, AsyncRestResponder support) {
         this.context = context;
         this.support = support;
     }

@@ -26,10 +26,13 @@ final class ClonedNodeDetector {
     private final Map<NodeId, RecentAgentProcesses> histories = new ConcurrentHashMap<>();
     private final LongSupplier ticker;
 
-    /** An agent process, with the source address and time of its last heartbeat. */
+    /** The most recent heartbeat of one agent process. */
     private record AgentHeartbeat(String instanceId, String address, long seenAt) {}
 
-    /** The last two agent processes seen for a node, and when the earlier one reappeared. */
+    /**
+     * The last two agent processes that used the same node identity. {@code conflictAt} is when both were seen running
+     * at once.
+     */
     private record RecentAgentProcesses(
             AgentHeartbeat latest,
             @Nullable AgentHeartbeat previous,

@@ -16,15 +16,23 @@ import io.wgfabric.core.wire.DeviceApiMessages.GatewayKeys;
 import io.wgfabric.core.wire.DeviceApiMessages.SetGatewaysRequest;
 import io.wgfabric.manager.devices.DeviceConfigWriter;
 import io.wgfabric.manager.devices.QrImage;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.security.SecureRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** REST endpoints for adding devices (WireGuard clients without an agent) and configuring their gateways. */
-record DeviceResource(RestApiContext context, AsyncResponder support) {
+/** REST endpoints for agentless WireGuard clients (devices). They add devices and configure their gateways. */
+final class DeviceResource {
+
+    private final RestApiContext context;
+    private final AsyncRestResponder support;
+
+    DeviceResource(RestApiContext context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
 
     void add(RestExchange exchange) {
         AddDeviceRequest body = exchange.parseBody(AddDeviceRequest.class);

@@ -14,14 +14,20 @@ import io.wgfabric.core.wire.ApiRequests.AddDnsRecordRequest;
 import io.wgfabric.core.wire.ApiRequests.SetDomainRequest;
 import io.wgfabric.core.wire.ApiResponses.DnsNameInfo;
 import io.wgfabric.core.wire.ApiResponses.DnsResponse;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for DNS records, the cluster domain and upstream servers. */
-record DnsResource(RestApiContext context, AsyncResponder support) {
+final class DnsResource {
+
+    private final AsyncRestResponder support;
+
+    DnsResource(AsyncRestResponder support) {
+        this.support = support;
+    }
 
     void list(RestExchange exchange) {
         support.respondToRead(exchange, read -> toResponse(read.view(), read.staleFlag()));

@@ -13,7 +13,7 @@ import io.wgfabric.core.wire.AddressInfo;
 import io.wgfabric.core.wire.ApiRequests.AddPoolRequest;
 import io.wgfabric.core.wire.ApiRequests.ReserveAddressRequest;
 import io.wgfabric.core.wire.Page;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.List;
 import java.util.Locale;
@@ -22,8 +22,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for address pools, leases and reservations. */
-record IpAddressResource(RestApiContext context, AsyncResponder support) {
+final class IpAddressResource {
     private static final int MAX_LIMIT = 1_000;
+
+    private final AsyncRestResponder support;
+
+    IpAddressResource(AsyncRestResponder support) {
+        this.support = support;
+    }
 
     void listPools(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
@@ -42,7 +48,7 @@ record IpAddressResource(RestApiContext context, AsyncResponder support) {
         support.respondToRead(exchange, read -> page(read, after, limit));
     }
 
-    private static Page<AddressInfo> page(AsyncResponder.ReadResult read, @Nullable Address after, int limit) {
+    private static Page<AddressInfo> page(AsyncRestResponder.ReadResult read, @Nullable Address after, int limit) {
         FabricView view = read.view();
         List<AddressStatus> uses = view.addresses(after, limit + 1);
         List<AddressInfo> rows =

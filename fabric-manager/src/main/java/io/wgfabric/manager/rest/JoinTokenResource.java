@@ -15,7 +15,7 @@ import io.wgfabric.api.security.Token;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.manager.devices.QrImage;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +23,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /** REST endpoints for join tokens. */
-record JoinTokenResource(RestApiContext context, AsyncResponder support) {
+final class JoinTokenResource {
+
+    private final RestApiContext context;
+    private final AsyncRestResponder support;
+
+    JoinTokenResource(RestApiContext context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
 
     void create(RestExchange exchange) {
         Actor actor = exchange.actor();

@@ -76,8 +76,7 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.fabric().log().rejectedMessageCount());
         gauge(
                 "fabric.audit.rejections.pending",
-                "Number of groups of rejected requests (by subject, reason"
-                        + " and source address) not yet written to the audit log",
+                "Number of pending audit log entries for rejected requests; similar rejections share one entry",
                 c -> c.refusals().pendingCount());
         counter(
                 "fabric.netmap.drifts",
@@ -85,11 +84,11 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.drift().count());
         counter(
                 "fabric.netmap.rejections",
-                "Number of netmaps that nodes reported to this manager as rejected",
+                "Number of netmaps that nodes rejected, as reported to this manager",
                 c -> c.drift().rejectedCount());
         counter(
                 "fabric.netmap.signatures",
-                "Number of netmaps and deltas that this manager signed with the active key",
+                "Number of full and incremental netmaps that this manager signed with the current signing key",
                 c -> c.keyring().signer().signatureCount());
         gauge(
                 "fabric.clock.offset.seconds",
@@ -97,7 +96,7 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.fabric().clock().skew().map(StatusResource::toSeconds).orElse(0.0));
         gauge(
                 "fabric.state.time.skew.seconds",
-                "Seconds by which the time in the cluster state is ahead of the managers' clocks",
+                "Seconds by which the replicated state's timestamp is ahead of the managers' clocks",
                 c -> {
                     Instant clusterTime = c.fabric().clock().clusterTime().orElse(null);
                     return StatusResource.toSeconds(
@@ -145,7 +144,7 @@ final class ManagerMetrics implements AutoCloseable {
                 .register(registry);
         ProblemDetails.slugs().forEach(this::rejectionCounter);
         Gauge.builder("fabric.watch.streams", watchers::getAsInt)
-                .description("Number of open watch streams")
+                .description("Number of open streams on which nodes receive configuration updates")
                 .register(registry);
         FunctionCounter.builder("fabric.connections.dropped", droppedConnections, LongAdder::sum)
                 .description("Number of connections closed for exceeding a timeout or connection limit")

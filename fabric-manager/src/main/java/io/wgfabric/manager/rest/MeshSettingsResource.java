@@ -14,13 +14,21 @@ import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.ApiRequests.MeshSettingsRequest;
 import io.wgfabric.core.wire.ApiRequests.SetPresharedKeysRequest;
 import io.wgfabric.core.wire.ApiResponses.MeshResponse;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /** REST endpoints for the cluster-wide mesh settings. */
-record MeshSettingsResource(RestApiContext context, AsyncResponder support) {
+final class MeshSettingsResource {
+
+    private final RestApiContext context;
+    private final AsyncRestResponder support;
+
+    MeshSettingsResource(RestApiContext context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
 
     void show(RestExchange exchange) {
         support.respondToRead(exchange, read -> toResponse(read.view()));

@@ -17,9 +17,17 @@ import java.time.Instant;
 import java.util.Objects;
 
 /** Handles {@code GET /v1/watch}, which streams netmap updates as JSON lines. */
-record NetmapStreamResource(NetmapUpdateSender broadcaster, ManagerMetrics metrics) {
+final class NetmapStreamResource {
     /** The length of a signing key's thumbprint: SHA-256 in Base64url. */
     private static final int MAX_SIGNER_LENGTH = 43;
+
+    private final NetmapUpdateSender broadcaster;
+    private final ManagerMetrics metrics;
+
+    NetmapStreamResource(NetmapUpdateSender broadcaster, ManagerMetrics metrics) {
+        this.broadcaster = broadcaster;
+        this.metrics = metrics;
+    }
 
     void watch(RestExchange exchange) {
         NetmapUpdate.WatchPosition position = parsePosition(exchange);
@@ -55,7 +63,7 @@ record NetmapStreamResource(NetmapUpdateSender broadcaster, ManagerMetrics metri
         }
     }
 
-    /** Parses which netmap version the node already has, or returns {@code NONE} if the request names none. */
+    /** Parses the node's current netmap version from the request. Returns {@code NONE} if the request has none. */
     private static NetmapUpdate.WatchPosition parsePosition(RestExchange exchange) {
         String epoch = exchange.queryParam("epoch");
         String revision = exchange.queryParam("revision");

@@ -41,48 +41,49 @@ import org.jspecify.annotations.Nullable;
  * never blocks the state machine or other clients.
  */
 public final class NetmapUpdateSender implements AutoCloseable {
-    /** Idle time after which a stream is pinged, so that both ends know it is alive. */
+    /** The idle time after which a netmap stream is pinged. The ping shows both ends that the stream is alive. */
     static final Duration PING_INTERVAL = Duration.ofSeconds(2);
 
     /** Time after which a client that stops reading is dropped. It gets the latest state when it reconnects. */
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
 
-    /** Time without a leader after which all clients are dropped, so that they switch to an up-to-date manager. */
+    /** How long this manager keeps netmap streams open without a Raft leader. Closing them makes agents fail over. */
     static final Duration LEADERLESS_TIMEOUT = Duration.ofSeconds(5);
 
     /** The minimum time between two netmap updates, during which changes are batched. */
     public static final Duration MIN_BATCH_DELAY = Duration.ofMillis(20);
 
-    /** Maximum time for which changes are batched while clients are connected. */
+    /** The maximum batching delay for netmap updates. It applies while any node is connected. */
     private static final Duration MAX_BATCH_DELAY = Duration.ofMillis(500);
 
     /**
-     * The time between two netmap updates while no client is connected. They are still signed, because many clients may
-     * connect at once and deltas are smaller than a full netmap.
+     * The interval at which netmap updates are prepared while no client is connected. They are still signed, because
+     * many clients may connect at once and deltas are smaller than a full netmap.
      */
     public static final Duration IDLE_BATCH_DELAY = Duration.ofSeconds(5);
 
     /**
-     * Maximum updates per second across all streams during continuous change. Without it, a burst of joins would
-     * overload this manager and the joining nodes by sending every join to every node individually.
+     * The maximum number of netmap updates that this manager sends per second. It applies across all streams during
+     * continuous change. Without it, a burst of joins would overload this manager and the joining nodes by sending
+     * every join to every node individually.
      */
     private static final int MAX_UPDATES_PER_SECOND = 2_000;
 
-    /** Maximum streams per node: the current one plus earlier ones not yet known to be dead. */
+    /** The maximum number of netmap streams per node. Allows for old streams that are not yet known to be dead. */
     static final int MAX_STREAMS_PER_NODE = 4;
 
     private static final Logger LOGGER = System.getLogger(NetmapUpdateSender.class.getName());
 
     /**
-     * The last message of a netmap stream, which tells a node why it is excluded as of which state version. A node that
-     * knows a newer version ignores it.
+     * The message that tells a node why it lost access to the cluster. It ends the netmap stream and carries the state
+     * version. A node that knows a newer version ignores it.
      */
     private record NodeExcludedMessage(String gone, long epoch, Revision revision) {}
 
     private final RestApiContext context;
     private final Set<NetmapStream> streams = ConcurrentHashMap.newKeySet();
 
-    /** The streams of nodes that await an operator's approval. No netmap reflects changes to their status. */
+    /** The netmap streams of nodes that await approval to join. No netmap reflects changes to their status. */
     private final Set<NetmapStream> pendingStreams = ConcurrentHashMap.newKeySet();
 
     private final FairConnectionLimiter<NetmapStream> limiter;
@@ -131,7 +132,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         return unavailableReason;
     }
 
-    /** Returns the sequence number of the CA that issued a verified certificate: 1 until the CA is first rotated. */
+    /** Returns the version number of the CA that issued a verified certificate. It is 1 until the first CA rotation. */
     int caGenerationOf(X509Certificate certificate) {
         SigningKeyGenerations cas = context.fabric().view().signingKeyGenerations(SigningKeyType.AUTHORITY);
         return cas.newest() == 1 ? 1 : context.keyring().trustBundle().generationOf(certificate);
@@ -146,7 +147,8 @@ public final class NetmapUpdateSender implements AutoCloseable {
     }
 
     /**
-     * Records a node's heartbeat and returns whether one of its netmap streams shows that it is alive.
+     * Records a node's heartbeat. Returns whether liveness probes on the node's netmap stream can replace further
+     * heartbeats.
      *
      * @param idle whether to {@linkplain NetmapStreamKeepalive probe} the node's streams from now on
      */
@@ -182,9 +184,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         limiter.remove(stream.node().text(), stream);
     }
 
-    /**
-     * Sends the current netmap to a new stream only, because a broadcast would multiply traffic in a reconnect storm.
-     */
+    /** Sends the current netmap to a newly opened stream. A broadcast would multiply traffic in a reconnect storm. */
     private void sendInitial(NetmapStream stream) {
         FabricView view = context.fabric().view();
         NetmapUpdate current = latestAt(view, stream.position().version());
@@ -197,7 +197,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         }
     }
 
-    /** Returns the current netmap, if any, as the same instance until it changes. */
+    /** Returns the latest netmap update, or null if none exists. It is cached until the netmap changes. */
     private @Nullable NetmapUpdate latestAt(FabricView view, StateVersion seen) {
         PublishedNetmap published = context.netmaps().at(view, seen).orElse(null);
         NetmapUpdate cached = latest;
@@ -207,7 +207,10 @@ public final class NetmapUpdateSender implements AutoCloseable {
         return latest;
     }
 
-    /** Returns the shared netmap update, or a node's own one if it has tunnels only to hubs and managers. */
+    /**
+     * Returns the netmap update to send to one node. Each spoke in a hub-and-spoke topology gets its own. All other
+     * nodes get {@code shared}.
+     */
     private NetmapUpdate updateFor(FabricView view, NetmapStream stream, NetmapUpdate shared) {
         if (!HubAndSpokeNetmapFactory.isSpoke(view, stream.node())) {
             return shared;
@@ -236,7 +239,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         var unused = publisher.schedule(() -> onPublisher(this::publish), delayNanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Returns how long changes are batched for the given number of streams. */
+    /** Returns the batching delay for netmap updates. It depends on the number of open update streams. */
     public static Duration batchDelay(int streamCount) {
         if (streamCount == 0) {
             return IDLE_BATCH_DELAY;
@@ -278,8 +281,8 @@ public final class NetmapUpdateSender implements AutoCloseable {
     }
 
     /**
-     * Returns the newest version of the shared netmap that a connected node has received from any manager. Versions
-     * ahead of this manager are ignored.
+     * Returns the newest netmap version that any connected node has. Spokes are excluded. The version may come from
+     * another manager. Versions ahead of this manager are ignored.
      */
     private StateVersion latestClientVersion(FabricView view) {
         StateVersion stateVersion = view.stateVersion();
@@ -349,7 +352,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
                 }
             }
         } catch (RuntimeException e) {
-            LOGGER.log(Level.WARNING, "Failed to run the periodic check of watch streams", e);
+            LOGGER.log(Level.WARNING, "Periodic check of the agents' configuration update streams failed", e);
         }
     }
 
@@ -362,7 +365,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
             leaderSeenNanos = now;
         }
         return now - leaderSeenNanos >= LEADERLESS_TIMEOUT.toNanos()
-                ? "this manager has no leader; try another manager"
+                ? "this manager knows of no Raft leader; try another manager"
                 : null;
     }
 

@@ -6,16 +6,24 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.wire.ApiResponses.NodeTunnelReports;
 import io.wgfabric.core.wire.ApiResponses.PairInfo;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** REST endpoints that report the tunnels between nodes. The data comes from heartbeats, not from a quorum. */
-record NodeConnectivityResource(RestApiContext context, AsyncResponder support) {
+final class NodeConnectivityResource {
     /** Maximum number of nodes per page. In a mesh of 1,500 nodes, a full page is 4 MB. */
     static final int MAX_NODES = 100;
+
+    private final RestApiContext context;
+    private final AsyncRestResponder support;
+
+    NodeConnectivityResource(RestApiContext context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
 
     void listForNode(RestExchange exchange) {
         String idOrName = exchange.pathParam("id");

@@ -17,7 +17,7 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Builds a node's API representation from the replicated state and its heartbeats. */
+/** Builds the REST API representation of a node. Combines the replicated state with the node's heartbeats. */
 final class NodeInfoMapper {
     static final String PENDING = "pending";
     static final String QUARANTINED = "quarantined";

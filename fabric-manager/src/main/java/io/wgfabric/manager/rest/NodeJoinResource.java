@@ -7,13 +7,25 @@ import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.routing.ApiCaller;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.CompletionStage;
 
 /** REST endpoint at which a node joins the cluster. */
-record NodeJoinResource(RestApiContext context, AsyncResponder support, AuthFilter auth, ManagerMetrics metrics) {
+final class NodeJoinResource {
+
+    private final RestApiContext context;
+    private final AsyncRestResponder support;
+    private final AuthFilter auth;
+    private final ManagerMetrics metrics;
+
+    NodeJoinResource(RestApiContext context, AsyncRestResponder support, AuthFilter auth, ManagerMetrics metrics) {
+        this.context = context;
+        this.support = support;
+        this.auth = auth;
+        this.metrics = metrics;
+    }
 
     void join(RestExchange exchange) {
         ApiCaller caller = exchange.caller();

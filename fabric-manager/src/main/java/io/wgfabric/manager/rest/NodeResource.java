@@ -5,9 +5,9 @@ import static io.wgfabric.manager.rest.routing.ProblemDetailsException.rateLimit
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.unavailable;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
@@ -37,7 +37,7 @@ import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.rest.routing.ApiCaller;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.nio.charset.StandardCharsets;
@@ -67,11 +67,11 @@ final class NodeResource {
             EnumSet.of(Token.State.VALID, Token.State.NOT_YET_VALID);
 
     private final RestApiContext context;
-    private final AsyncResponder support;
+    private final AsyncRestResponder support;
     private final NetmapUpdateSender broadcaster;
     private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
 
-    NodeResource(RestApiContext context, AsyncResponder support, NetmapUpdateSender broadcaster) {
+    NodeResource(RestApiContext context, AsyncRestResponder support, NetmapUpdateSender broadcaster) {
         this.broadcaster = broadcaster;
         this.context = context;
         this.support = support;
@@ -250,7 +250,10 @@ final class NodeResource {
         update(exchange, Command.ReleaseNode::new);
     }
 
-    /** Removes a node and, unless {@code keep-token} is set, revokes its join token so that it cannot simply rejoin. */
+    /**
+     * Removes a node from the cluster. Unless {@code keep-token} is set, also revokes the node's join token to prevent
+     * a rejoin.
+     */
     void remove(RestExchange exchange) {
         ApiCaller caller = exchange.caller();
         RequestId requestId = exchange.requestId();
@@ -322,7 +325,10 @@ final class NodeResource {
         }
     }
 
-    /** Updates a node's self-reported data, unless it is unchanged: every update is audited and sent to all nodes. */
+    /**
+     * Updates data that a node reports about itself. Skips the write if nothing has changed. Every write is audited and
+     * sent to all nodes.
+     */
     private void update(RestExchange exchange, Predicate<Node> isUnchanged, Function<NodeId, Command> command) {
         String idOrName = exchange.pathParam("id");
         Function<NodeId, CompletionStage<NodeId>> submit = submitter(exchange, command);
@@ -368,11 +374,11 @@ final class NodeResource {
 
     static Node find(FabricView view, String idOrName) {
         Optional<Node> node = NodeId.isValid(idOrName) ? view.node(new NodeId(idOrName)) : findByName(view, idOrName);
-        return node.orElseThrow(() -> new RejectedException(
+        return node.orElseThrow(() -> new CommandRejectedException(
                 new Rejection(Rejection.Reason.NODE_UNKNOWN, "node not found; see 'fabric node list'")));
     }
 
-    /** Returns the most recently removed node with this ID or name, unless a current member has it. */
+    /** Finds a removed node by ID or name. Returns the latest match, or empty if a current node has that name. */
     private static Optional<RemovedNode> findRemoved(FabricView view, String idOrName) {
         if (NodeId.isValid(idOrName)) {
             return view.removedNode(new NodeId(idOrName));

@@ -6,9 +6,9 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.CreateOperator;
 import io.wgfabric.api.Command.RevokeOperator;
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.OperatorId;
@@ -24,7 +24,7 @@ import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.core.wire.ApiResponses.IdentityProviderResponse;
 import io.wgfabric.core.wire.CreateOperatorResponse;
 import io.wgfabric.core.wire.OperatorInfo;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +33,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for operator credentials and the identity provider settings. */
-record OperatorResource(RestApiContext context, AsyncResponder support) {
+final class OperatorResource {
+
+    private final RestApiContext context;
+    private final AsyncRestResponder support;
+
+    OperatorResource(RestApiContext context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
 
     void create(RestExchange exchange) {
         Operator operator = validated(exchange.parseBody(CreateOperatorRequest.class)::operator);
@@ -89,7 +97,7 @@ record OperatorResource(RestApiContext context, AsyncResponder support) {
                 .filter(operator -> operator.name().equals(name))
                 .map(Operator::id)
                 .findFirst()
-                .orElseThrow(() -> new RejectedException(
+                .orElseThrow(() -> new CommandRejectedException(
                         new Rejection(Reason.OPERATOR_UNKNOWN, "operator not found; see 'fabric operator list'")));
     }
 

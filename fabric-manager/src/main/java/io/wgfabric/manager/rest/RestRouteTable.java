@@ -46,7 +46,7 @@ import io.wgfabric.manager.rest.auth.WebUiSessionStore;
 import io.wgfabric.manager.rest.openapi.OpenApiGenerator;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
 import io.wgfabric.manager.rest.routing.ApiRoute;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
@@ -84,13 +84,13 @@ final class RestRouteTable {
             OidcAuthenticator oidc,
             ManagerMetrics metrics,
             NetmapUpdateSender broadcaster) {
-        AsyncResponder support = new AsyncResponder(context.fabric());
+        AsyncRestResponder support = new AsyncRestResponder(context.fabric());
         watches = new NetmapStreamResource(broadcaster, metrics);
         this.metrics = metrics;
         nodes = new NodeResource(context, support, broadcaster);
         tokens = new JoinTokenResource(context, support);
         status = new StatusResource(context, support);
-        addresses = new IpAddressResource(context, support);
+        addresses = new IpAddressResource(support);
         backups = new BackupResource(context, support);
         joins = new NodeJoinResource(context, support, auth, metrics);
         operators = new OperatorResource(context, support);
@@ -98,7 +98,7 @@ final class RestRouteTable {
         mesh = new MeshSettingsResource(context, support);
         pairs = new NodeConnectivityResource(context, support);
         policies = new AccessPolicyResource(context, support);
-        dns = new DnsResource(context, support);
+        dns = new DnsResource(support);
         devices = new DeviceResource(context, support);
         certificates = new CertificateResource(context);
         sessions = new WebUiSessionResource(context, support, auth, sessionStore, oidc);
@@ -141,8 +141,8 @@ final class RestRouteTable {
                         .query(
                                 "rest",
                                 boolean.class,
-                                "Asks the manager to check the node's liveness over its open watch"
-                                        + " stream, so that the node can send fewer heartbeats.")
+                                "Let the node send fewer heartbeats: the manager checks that it is alive"
+                                        + " over the connection that streams its configuration updates.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),
@@ -156,7 +156,7 @@ final class RestRouteTable {
                         .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/pairs", pairs::listForNode, VIEWER, MANAGER, ITSELF)
                         .withSummary(
-                                "Lists the paths that a node reports to other nodes, ordered by the remote node's ID.")
+                                "Lists the status of a node's tunnels, as reported by that node, ordered by peer ID.")
                         .returnsPage(ApiResponses.PairInfo.class),
                 route(DELETE, "/v1/nodes/{id}", nodes::remove, OPERATOR, MANAGER, LEAVING)
                         .withSummary("Permanently removes a node and revokes its join token."
@@ -164,8 +164,8 @@ final class RestRouteTable {
                         .query("reason", String.class, "Reason for the removal.")
                         .query("keep-token", boolean.class, "Do not revoke the node's join token."),
                 route(POST, "/v1/nodes/{id}/keys", nodes::publishKey, ITSELF)
-                        .withSummary("Publishes the new public key of one of a node's two"
-                                + " WireGuard interfaces during a key rotation.")
+                        .withSummary("Publishes a node's new WireGuard public key for one interface during key"
+                                + " rotation.")
                         .accepts(ApiRequests.PublishKeyRequest.class)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/preshared-keys", nodes::presharedKeys, ITSELF)
@@ -199,8 +199,7 @@ final class RestRouteTable {
                         .withSummary("Approves a pending node.")
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/renew", nodes::renew, OPERATOR, MANAGER)
-                        .withSummary("Allows a node back into the cluster after its certificate has"
-                                + " been expired for too long to be renewed automatically.")
+                        .withSummary("Readmits a node whose certificate expired too long ago to renew automatically.")
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/name", nodes::rename, OPERATOR, MANAGER)
                         .withSummary("Renames a node.")
@@ -224,7 +223,8 @@ final class RestRouteTable {
                         .query(
                                 "same-site",
                                 boolean.class,
-                                "Make this node a standby for other subnet routers at the same site.")
+                                "Allow routes that overlap another node's routes, when both nodes reach the same subnet."
+                                        + " This node becomes a standby router for that subnet.")
                         .accepts(ApiRequests.SetRoutesRequest.class)
                         .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
@@ -237,7 +237,7 @@ final class RestRouteTable {
                         .accepts(DeviceApiMessages.AddDeviceRequest.class)
                         .returns(201, DeviceApiMessages.AddDeviceResponse.class),
                 route(POST, "/v1/devices/join", devices::join, ANYONE)
-                        .withSummary("Adds a device using a join token.")
+                        .withSummary("Adds a device (an agentless WireGuard client) using a join token.")
                         .accepts(DeviceApiMessages.DeviceJoinRequest.class)
                         .returns(201, DeviceApiMessages.AddDeviceResponse.class)
                         .withoutIdempotencyKey()
@@ -249,10 +249,12 @@ final class RestRouteTable {
                         .withoutIdempotencyKey()
                         .returns(DeviceApiMessages.GatewayList.class),
                 route(GET, "/v1/gateways", devices::listGateways, VIEWER, MANAGER)
-                        .withSummary("Returns the gateways to which devices connect, and their endpoint.")
+                        .withSummary("Returns the gateways (nodes that accept agentless WireGuard clients)"
+                                + " and the endpoint that those clients connect to.")
                         .returns(DeviceApiMessages.GatewayList.class),
                 route(PUT, "/v1/gateways", devices::setGateways, ADMIN, MANAGER)
-                        .withSummary("Updates the gateways, their endpoint or their key.")
+                        .withSummary("Sets the gateway nodes for agentless WireGuard clients, or changes their"
+                                + " endpoint or key.")
                         .accepts(DeviceApiMessages.SetGatewaysRequest.class)
                         .withoutIdempotencyKey()
                         .returns(DeviceApiMessages.GatewayList.class),
@@ -260,9 +262,9 @@ final class RestRouteTable {
                         .withSummary("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/mesh/pairs", pairs::listForMesh, VIEWER, MANAGER)
-                        .withSummary("Lists the paths between nodes, ordered by node ID. Each path"
-                                + " is shown as 'NODE SECONDS' (age of the latest handshake), 'NODE"
-                                + " -' (no handshake yet) or 'NODE via NODE' (relayed).")
+                        .withSummary("Lists each node's tunnels, ordered by node ID. A tunnel is "
+                                + "shown as 'PEER SECONDS' (time since the latest handshake), "
+                                + "'PEER -' (no handshake yet) or 'PEER via RELAY'.")
                         .returnsPage(ApiResponses.NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::update, ADMIN)
                         .withSummary("Updates the topology and the automatic key rotation interval.")
@@ -308,7 +310,7 @@ final class RestRouteTable {
                         .accepts(ApiRequests.AddDnsRecordRequest.class)
                         .returns(ApiResponses.DnsResponse.class),
                 route(DELETE, "/v1/dns/records/{name}", dns::remove, OPERATOR, MANAGER)
-                        .withSummary("Removes all custom DNS records with a name.")
+                        .withSummary("Removes all custom DNS records that have the given name.")
                         .returns(ApiResponses.DnsResponse.class),
                 route(PUT, "/v1/dns/domain", dns::setDomain, ADMIN)
                         .withSummary("Sets the cluster's DNS domain.")
@@ -338,18 +340,18 @@ final class RestRouteTable {
                                 + " secrets) and re-encrypts the secrets with it.")
                         .returns(ApiResponses.SealingKeyRotationResponse.class),
                 route(POST, "/v1/time", status::setTime, ADMIN)
-                        .withSummary(
-                                "Resets the time in the cluster state to the time on which the managers' clocks agree.")
+                        .withSummary("Resets the time stored in the cluster state to match the managers' clocks.")
                         .returns(ApiResponses.SetTimeResponse.class),
                 route(POST, "/v1/operators", operators::create, ADMIN, MANAGER)
-                        .withSummary("Creates an operator from the hash of a secret that the caller generated.")
+                        .withSummary("Creates an operator (an API credential). The caller "
+                                + "generates the secret and sends only its hash.")
                         .accepts(ApiRequests.CreateOperatorRequest.class)
                         .returns(201, CreateOperatorResponse.class),
                 route(GET, "/v1/operators", operators::list, VIEWER, MANAGER)
-                        .withSummary("Lists operators, ordered by ID.")
+                        .withSummary("Lists operator credentials, ordered by ID.")
                         .returnsPage(OperatorInfo.class),
                 route(DELETE, "/v1/operators/{operator}", operators::revoke, ADMIN)
-                        .withSummary("Revokes an operator by ID or name."),
+                        .withSummary("Revokes an operator credential by ID or name."),
                 route(GET, "/v1/identity-provider", operators::showProvider, VIEWER, MANAGER)
                         .withSummary("Returns the identity provider settings and the mapping from groups to roles.")
                         .returns(ApiResponses.IdentityProviderResponse.class),
@@ -362,7 +364,7 @@ final class RestRouteTable {
                         .withSummary("Removes the identity provider, revoking access for all its users.")
                         .returns(ApiResponses.IdentityProviderResponse.class),
                 route(GET, "/v1/signing-keys", signing::list, VIEWER, MANAGER)
-                        .withSummary("Lists the token, netmap and CA signing keys.")
+                        .withSummary("Lists the keys that sign join tokens, netmaps and certificates.")
                         .returnsPage(SigningKeyInfo.class),
                 route(POST, "/v1/signing-keys/{key}/rotate", signing::rotate, ADMIN)
                         .withSummary("Starts a signing key rotation, which then completes automatically.")
@@ -395,7 +397,8 @@ final class RestRouteTable {
                         .query(
                                 "begin",
                                 String.class,
-                                "Set to 'browser' to start a sign-in at the identity provider and set its cookie.")
+                                "Set to 'browser' to start a sign-in at the identity provider. The"
+                                        + " response sets a cookie that ties the sign-in to this browser.")
                         .returns(ApiResponses.SignInOptions.class)
                         .failsWith(424),
                 route(POST, "/v1/sign-in", sessions::redeem, ANYONE)
@@ -406,7 +409,7 @@ final class RestRouteTable {
                         .withoutIdempotencyKey()
                         .failsWith(401, 424),
                 route(POST, "/v1/sign-in/links", sessions::createLink, VIEWER)
-                        .withSummary("Creates a single-use link that signs in to this manager as the calling operator.")
+                        .withSummary("Creates a single-use link that signs the caller in to this manager's web UI.")
                         .returns(201, ApiResponses.SignInLink.class)
                         .withoutIdempotencyKey(),
                 route(POST, "/v1/session", sessions::open, VIEWER)
@@ -439,12 +442,14 @@ final class RestRouteTable {
                         .query(
                                 "nodes",
                                 boolean.class,
-                                "Return the audit log of actions initiated by nodes instead of the main audit log.")
+                                "Return the separate audit log of changes made by nodes,"
+                                        + " such as new endpoints and keys. Default: the main audit log.")
                         .query("limit", int.class, "Maximum number of entries to return, from 1 to 1000. Default: 100.")
                         .query("after", long.class, "Return the entries after this entry number.")
                         .returns(ApiResponses.AuditPage.class),
                 route(GET, "/healthz", status::liveness, ANYONE)
-                        .withSummary("Liveness check: succeeds if the process is up and its replica has not halted.")
+                        .withSummary("Liveness check: succeeds unless a fatal error has stopped this manager's"
+                                + " Raft replica.")
                         .returns(ApiResponses.HealthResponse.class),
                 route(GET, "/readyz", status::readiness, ANYONE)
                         .withSummary("Readiness check: succeeds if this manager can serve requests.")

@@ -38,13 +38,14 @@ import org.jspecify.annotations.Nullable;
  * response. Thread-safe.
  */
 public final class RestService implements RequestHandler, AutoCloseable {
-    /** The maximum number of netmap streams: as many as fit in half of the heap, at 32 KiB each. */
+    /** The maximum number of open netmap streams. At 32 KiB each, they fill at most half of the heap. */
     public static final int MAX_STREAMS =
             (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 2 / (32 << 10));
 
     /**
-     * The paths that other clients at the same IP address must not be able to block by using up its rate limit. A
-     * failed health check restarts the manager, and a join is counted only after its token is checked.
+     * The URL paths that are exempt from the per-IP rate limit. Otherwise one client could block them for others at the
+     * same IP address. A failed health check restarts the manager, and a join is counted only after its token is
+     * checked.
      */
     private static final Set<String> RATE_LIMIT_EXEMPT_PATHS = Set.of("/healthz", "/readyz", "/v1/join");
 
@@ -176,7 +177,10 @@ public final class RestService implements RequestHandler, AutoCloseable {
         return reject(problem.withManagerNames(context.fabric().view()));
     }
 
-    /** Counts a request that this service or the HTTP server rejected, and returns its error response. */
+    /**
+     * Returns the error response for a rejected request. Also counts the rejection, whether it came from this service
+     * or from the HTTP server.
+     */
     public RestResponse reject(ProblemDetails problem) {
         metrics.recordRejection(problem.slug());
         return problem.toResponse();

@@ -8,14 +8,22 @@ import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.wire.ApiRequests.RetireKeyRequest;
 import io.wgfabric.core.wire.SigningKeyInfo;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.Comparator;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /** REST endpoints for the keys that sign join tokens, netmaps and certificates. */
-record SigningKeyResource(RestApiContext context, AsyncResponder support) {
+final class SigningKeyResource {
+
+    private final RestApiContext context;
+    private final AsyncRestResponder support;
+
+    SigningKeyResource(RestApiContext context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
 
     void list(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
@@ -41,8 +49,8 @@ record SigningKeyResource(RestApiContext context, AsyncResponder support) {
         SigningKeyType key = parseKey(exchange);
         Integer generation = exchange.parseBody(RetireKeyRequest.class).generation();
         if (generation == null) {
-            throw invalid("field 'generation' is required; set it to the 'oldest' value"
-                    + " that GET /v1/signing-keys lists for the key to retire");
+            throw invalid("field 'generation' (the version of the key to retire) is required;"
+                    + " copy it from the field 'oldest' in GET /v1/signing-keys");
         }
         respond(exchange, key, context.signing().retire(exchange.actor(), exchange.requestId(), key, generation));
     }
@@ -58,7 +66,10 @@ record SigningKeyResource(RestApiContext context, AsyncResponder support) {
                 key.text(), state, keys.oldest(), keys.used(), keys.newest(), keys.since(), outdatedNodes);
     }
 
-    /** Counts the nodes that have not reported, in a heartbeat, a certificate from the active CA. */
+    /**
+     * Counts the nodes that may still use a certificate from an old CA. Their heartbeats have not reported a
+     * certificate from the active CA.
+     */
     private int countOutdatedNodes(Integer activeGeneration, FabricView view) {
         return (int) view.nodes().stream()
                 .filter(node -> !node.isDevice())

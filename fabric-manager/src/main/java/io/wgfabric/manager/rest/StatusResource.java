@@ -29,7 +29,7 @@ import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
 import io.wgfabric.core.wire.StatusResponse.ManagerRef;
 import io.wgfabric.core.wire.StatusResponse.RaftInfo;
 import io.wgfabric.manager.rest.routing.ApiCaller;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,7 +50,7 @@ final class StatusResource {
     private static final int DEFAULT_AUDIT_LIMIT = 100;
     private static final int MAX_AUDIT_LIMIT = 1_000;
 
-    /** The hash of the replicated state at one version, which costs as much to compute as a snapshot. */
+    /** The hash of the replicated state at one version. Cached, because it is expensive to compute. */
     private record StateDigest(StateVersion version, String hex) {
         static StateDigest of(FabricView view) {
             return new StateDigest(view.stateVersion(), view.digest().hex());
@@ -58,11 +58,11 @@ final class StatusResource {
     }
 
     private final RestApiContext context;
-    private final AsyncResponder support;
+    private final AsyncRestResponder support;
     private final AtomicBoolean digesting = new AtomicBoolean();
     private volatile @Nullable StateDigest latestDigest;
 
-    StatusResource(RestApiContext context, AsyncResponder support) {
+    StatusResource(RestApiContext context, AsyncRestResponder support) {
         this.context = context;
         this.support = support;
     }
@@ -78,7 +78,7 @@ final class StatusResource {
         return context.fabric().log().status();
     }
 
-    private StatusResponse toResponse(AsyncResponder.ReadResult read, boolean exact) {
+    private StatusResponse toResponse(AsyncRestResponder.ReadResult read, boolean exact) {
         FabricView view = read.view();
         StateDigest digest = exact ? StateDigest.of(view) : digest(view);
         RaftMemberStatus log = logStatus();
@@ -202,7 +202,7 @@ final class StatusResource {
                 .collect(Collectors.joining(","));
     }
 
-    /** Handles {@code POST /v1/time}: resets the time in the replicated state to that of the managers' clocks. */
+    /** Handles {@code POST /v1/time}. Resets the replicated state's time to match the managers' clocks. */
     void setTime(RestExchange exchange) {
         RequestId request = exchange.requestId();
         if (context.fabric().clock().clusterTime().isEmpty()) {
@@ -242,10 +242,12 @@ final class StatusResource {
     }
 
     /**
-     * Returns the audit entries after the given number, or the latest entries. If the log has been truncated, the
-     * oldest retained entry supplies only its hash, so that every returned entry can be verified.
+     * Returns a page of audit entries: those numbered above {@code after}, or the newest if it is negative. If the log
+     * has been truncated, the oldest retained entry supplies only its hash, so that every returned entry can be
+     * verified.
      */
-    private static AuditPage audit(AsyncResponder.ReadResult read, List<AuditEntry> entries, long after, int limit) {
+    private static AuditPage audit(
+            AsyncRestResponder.ReadResult read, List<AuditEntry> entries, long after, int limit) {
         boolean complete = entries.isEmpty() || entries.get(0).number() == 1;
         List<AuditEntry> visible = complete ? entries : entries.subList(1, entries.size());
         long first = visible.isEmpty() ? 1 : visible.get(0).number();
@@ -295,7 +297,10 @@ final class StatusResource {
         return duration.toMillis() / 1000.0;
     }
 
-    /** Returns how far the time in the replicated state is ahead of the managers' clocks: zero if not, or unknown. */
+    /**
+     * Returns how far the replicated state's timestamp is ahead of {@code clusterTime}. Zero if it is not ahead or
+     * {@code clusterTime} is null.
+     */
     static Duration stateTimeSkew(FabricView view, @Nullable Instant clusterTime) {
         return clusterTime == null || !view.time().isAfter(clusterTime)
                 ? Duration.ZERO
@@ -313,8 +318,8 @@ final class StatusResource {
         return skew.compareTo(ClusterClock.MAX_SKEW) <= 0
                 ? null
                 : "the time in the cluster state is " + formatDuration(skew)
-                        + " ahead of the managers' clocks, so nothing expires;"
-                        + " if the clocks are correct, run: fabric time set";
+                        + " ahead of the managers' clocks, so tokens and quarantines do not"
+                        + " expire; if the clocks are correct, run: fabric time set";
     }
 
     private static String formatDuration(Duration duration) {

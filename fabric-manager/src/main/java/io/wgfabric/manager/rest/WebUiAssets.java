@@ -18,7 +18,10 @@ import java.util.function.Consumer;
 final class WebUiAssets {
     static final String PATH = "/ui/";
 
-    /** Allows the web UI only its own files and requests to this manager, and no inline scripts or styles. */
+    /**
+     * The Content-Security-Policy header of the web UI. It allows only this manager's files and API, and forbids inline
+     * scripts and styles.
+     */
     static final String CONTENT_SECURITY_POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
                     + " img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";

@@ -18,7 +18,7 @@ import io.wgfabric.manager.rest.auth.CsrfGuard;
 import io.wgfabric.manager.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore;
 import io.wgfabric.manager.rest.routing.ApiCaller;
-import io.wgfabric.manager.rest.routing.AsyncResponder;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.net.URI;
@@ -29,13 +29,28 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** REST endpoints for signing in to and out of the web UI, using a credential, a link or the identity provider. */
-record WebUiSessionResource(
-        RestApiContext context,
-        AsyncResponder support,
-        AuthFilter auth,
-        WebUiSessionStore sessions,
-        OidcAuthenticator oidc) {
+/** REST endpoints for web UI sign-in and sign-out. Users sign in with a credential, a link or the identity provider. */
+final class WebUiSessionResource {
+
+    private final RestApiContext context;
+    private final AsyncRestResponder support;
+    private final AuthFilter auth;
+    private final WebUiSessionStore sessions;
+    private final OidcAuthenticator oidc;
+
+    WebUiSessionResource(
+            RestApiContext context,
+            AsyncRestResponder support,
+            AuthFilter auth,
+            WebUiSessionStore sessions,
+            OidcAuthenticator oidc) {
+        this.context = context;
+        this.support = support;
+        this.auth = auth;
+        this.sessions = sessions;
+        this.oidc = oidc;
+    }
+
     private static final String COOKIE_ATTRIBUTES = "; Path=/; Secure; HttpOnly; SameSite=Strict";
 
     /** Cookie that binds an identity provider sign-in to the browser that started it. */
@@ -64,7 +79,7 @@ record WebUiSessionResource(
 
     private SessionInfo startSession(RestExchange exchange, WebUiSessionStore.SessionOwner owner) {
         if (!(owner.toCaller(exchange.caller().remoteAddress()) instanceof ApiCaller.ApiUser user)) {
-            throw unauthenticated("this operator no longer has access");
+            throw unauthenticated("cannot sign in: this credential no longer has access to the cluster");
         }
         String secret = sessions.open(owner);
         exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=" + secret + COOKIE_ATTRIBUTES)
@@ -72,7 +87,10 @@ record WebUiSessionResource(
         return session(user, secret);
     }
 
-    /** Returns the caller as the owner of a new session. It needs a credential, or a session could renew itself. */
+    /**
+     * Returns the API user who will own a new web UI session. The request must carry a credential, or a session could
+     * renew itself.
+     */
     private WebUiSessionStore.SessionOwner credentialOwner(RestExchange exchange) {
         if (exchange.header("Authorization") != null
                 && exchange.caller() instanceof ApiCaller.OperatorUser operatorUser) {

@@ -22,7 +22,7 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
                 endpoints, new ManagerEndpoints(services.api(), services.replication(), services.level(), key));
     }
 
-    /** Returns a restarting manager's addresses once its host name resolves, because DNS may start later than it. */
+    /** Resolves this manager's advertised host name. Retries until it succeeds, as DNS may start late. */
     static AdvertisedAddresses awaitResolvable(ServerSettings settings, int level, Consumer<String> progress) {
         LogBackoff logBackoff = null;
         while (true) {
@@ -39,7 +39,7 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
         }
     }
 
-    /** Resolves the host again and returns the updated addresses, or this object if at most their order has changed. */
+    /** Repeats the DNS lookup of the host. Returns the new addresses, or this object if they are unchanged. */
     AdvertisedAddresses resolveAgain(String host) throws IOException {
         List<Address> resolved = HostPort.resolveAll(host);
         return Set.copyOf(resolved).equals(Set.copyOf(endpoints.addresses()))

@@ -18,7 +18,7 @@ import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.jgroups.OfflineRaftLog;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.DataDirectory.EpochState;
-import io.wgfabric.manager.storage.InitCleanupHook;
+import io.wgfabric.manager.storage.FailedInitCleanupHook;
 import io.wgfabric.manager.storage.PassphraseProvider;
 import io.wgfabric.manager.storage.SealingKeyFile;
 import io.wgfabric.manager.storage.ServerSettings;
@@ -48,7 +48,7 @@ public final class BackupRestorer {
         sealer = new SecretCipher(sealingKey);
     }
 
-    /** A summary of a backup's contents, including the names of the managers that a restore removes. */
+    /** A summary of a backup's contents. {@code managers} names the managers that a restore removes. */
     public record BackupSummary(
             ClusterId cluster,
             long epoch,
@@ -120,7 +120,7 @@ public final class BackupRestorer {
         AdvertisedAddresses baseAddresses = ManagerLauncher.preflight(settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
         ReplicatedFabric fabric = null;
-        InitCleanupHook cleanupHook = InitCleanupHook.register(directory);
+        FailedInitCleanupHook cleanupHook = FailedInitCleanupHook.register(directory);
         long epoch = header.epoch() + 1;
         try {
             ClusterKeyring keyring =
@@ -135,7 +135,8 @@ public final class BackupRestorer {
             NodeId self = manager.self();
             OfflineRaftLog.create(
                     directory.raftDirectory(), header.cluster().text(), self.text(), StateCodec.encode(state));
-            fabric = new ReplicaLauncher(header.cluster(), self, manager.credentials(), new ManagerAddressBook(self))
+            fabric = new RaftReplicaLauncher(
+                            header.cluster(), self, manager.credentials(), new ManagerAddressBook(self))
                     .open(epoch, settings, directory, false, environment);
             Actor actor = Actor.system(user);
             BootstrapCommandSubmitter.submit(

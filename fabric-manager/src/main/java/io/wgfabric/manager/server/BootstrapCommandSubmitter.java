@@ -16,7 +16,7 @@ final class BootstrapCommandSubmitter {
 
     private BootstrapCommandSubmitter() {}
 
-    /** Submits a command, retrying until it commits, because there is no leader at first. */
+    /** Submits a command and waits until it commits. Retries, because there is no leader at first. */
     static void submit(ReplicatedFabric fabric, Actor actor, String requestId, Command command) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (true) {

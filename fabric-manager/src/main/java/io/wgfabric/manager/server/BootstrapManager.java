@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
@@ -34,11 +34,11 @@ record BootstrapManager(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair,
         return new ManagerCredentials(tlsKeyPair.getPrivate(), certificate, keyring.trustBundle());
     }
 
-    /** Registers this manager as a cluster node, and returns the first netmap that contains it. */
+    /** Registers this manager as a cluster node. Returns the first netmap that includes the node. */
     Netmap register(
             ReplicatedFabric fabric,
             Actor actor,
-            NodeKeys keys,
+            NodePublicKeys keys,
             ServerSettings settings,
             AdvertisedAddresses advertised) {
         NodeName name = new NodeName(settings.name());

@@ -22,9 +22,9 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * Generates the keys, first manager and first operator of a new cluster. The replicated log accepts only managers with
- * a certificate, so the certificate must exist first. The bootstrap command is therefore first applied to an in-memory
- * log, from which the keys are taken.
+ * Generates the keys, first manager and first admin credential of a new cluster. The replicated log accepts only
+ * managers with a certificate, so the certificate must exist first. The bootstrap command is therefore first applied to
+ * an in-memory log, from which the keys are taken.
  */
 final class ClusterBootstrap {
     private static final Actor ACTOR = Actor.system("init");
@@ -78,7 +78,7 @@ final class ClusterBootstrap {
         return new OperatorCredentialFile(cluster(), List.of(api), bootstrap.caCertificate(), admin.reveal());
     }
 
-    /** Commits the cluster and its first manager to the replicated log, and persists the manager's identity. */
+    /** Commits the commands that create the cluster. Also adds the first manager and stores its identity. */
     void commit(
             ReplicatedFabric fabric, DataDirectory directory, ServerSettings settings, AdvertisedAddresses advertised)
             throws IOException {

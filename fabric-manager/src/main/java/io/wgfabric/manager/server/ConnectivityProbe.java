@@ -13,7 +13,7 @@ public final class ConnectivityProbe {
 
     private ConnectivityProbe() {}
 
-    /** Returns whether the address accepts TCP connections, which a suspended process also does. */
+    /** Returns whether the address accepts TCP connections. Even a suspended process accepts them. */
     public static boolean acceptsTcp(HostPort target) {
         try (Socket socket = connect(target)) {
             return socket.isConnected();

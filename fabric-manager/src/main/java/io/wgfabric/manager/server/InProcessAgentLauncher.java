@@ -42,7 +42,7 @@ public final class InProcessAgentLauncher implements AgentLauncher {
         ClusterLeaveClient.tearDown(new NodeStore(node));
     }
 
-    /** Verifies and returns the netmap stored by the agent or by the manager's join, whichever is later. */
+    /** Loads and verifies the netmap stored in the manager's data directory. */
     static Netmap loadNetmap(DataDirectory directory, InstantSource clock) throws IOException {
         IdentityStore node = directory.identityStore();
         SignedNetmap stored = new NodeStore(node)

@@ -64,7 +64,10 @@ final class ManagerAddressBook {
                 .toList();
     }
 
-    /** Returns a one-line message that lists the disconnected managers, the addresses being tried, and what to do. */
+    /**
+     * Returns a one-line message about the disconnected managers. It names them, the addresses being tried, and what to
+     * do.
+     */
     String describeMissing(RaftMemberStatus log) {
         String missing = log.voters().stream()
                 .filter(id -> !log.connected().contains(id))

@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
-/** Creates API clients for CLI commands, authenticated as an operator or as the local manager. */
+/** Creates API clients for CLI commands. A client authenticates with a credential file or as the local manager. */
 public final class ManagerApiClientFactory {
     private static final Logger LOGGER = System.getLogger(ManagerApiClientFactory.class.getName());
 
@@ -49,7 +49,7 @@ public final class ManagerApiClientFactory {
         return forOperator(operator, List.of(), trust.withNewCaListener(newCa -> saveCa(operator, newCa, file)));
     }
 
-    /** Saves the current manager addresses in an operator's credential file, as the original ones may disappear. */
+    /** Updates the manager addresses in an operator's credential file. The original managers may disappear. */
     public static void updateManagerAddresses(Path file, List<String> managers) {
         try {
             OperatorCredentialFile operator = OperatorCredentialFile.read(file);
@@ -89,7 +89,10 @@ public final class ManagerApiClientFactory {
         return client;
     }
 
-    /** Provides clients like {@link #forDataDirectory}, but reuses their connections across commands. Thread-safe. */
+    /**
+     * Provides API clients that reuse their connections across CLI commands. They otherwise behave like those from
+     * {@link #forDataDirectory}. Thread-safe.
+     */
     public static final class CachingClientProvider {
         private final Path dataDirectory;
         private List<Object> cacheKey = List.of();
@@ -99,7 +102,10 @@ public final class ManagerApiClientFactory {
             this.dataDirectory = dataDirectory;
         }
 
-        /** Returns a client for one command, reconnecting if the credential or the manager addresses have changed. */
+        /**
+         * Returns an API client for one CLI command. Reconnects if the credential or the manager addresses have
+         * changed.
+         */
         public synchronized ControlPlaneClient client() throws IOException {
             Path file = DataDirectory.operatorFile(dataDirectory);
             List<String> addresses = DataDirectory.apiAddresses(dataDirectory);
@@ -142,13 +148,15 @@ public final class ManagerApiClientFactory {
             throw new IOException(denied, e);
         } catch (JacksonException e) {
             throw new IOException(
-                    "data directory " + dataDirectory + " is corrupt; restore it from a backup or use --context", e);
+                    "data directory " + dataDirectory
+                            + " is corrupt; restore it from a backup, or specify a credential with --context",
+                    e);
         }
         if (Files.exists(dataDirectory) && !Files.isExecutable(dataDirectory)) {
             throw new IOException(denied);
         }
         throw new IOException("no credential found in " + dataDirectory
-                + "; specify an operator file with --context or FABRIC_CONTEXT");
+                + "; specify a credential file with --context or FABRIC_CONTEXT");
     }
 
     private static ClientWithTrust forOperator(
@@ -166,7 +174,7 @@ public final class ManagerApiClientFactory {
                 TlsContexts.context(managerTrust(trustBundleOf(file), file.cluster())), file.managers(), null);
     }
 
-    /** Returns an API client for operator credentials that have not been saved to a file yet. */
+    /** Returns an API client that uses in-memory operator credentials. They need not be saved to a file yet. */
     public static ControlPlaneClient forOperator(OperatorCredentialFile file) {
         return forOperator(file, List.of(), managerTrust(trustBundleOf(file), file.cluster()))
                 .client();

@@ -32,12 +32,15 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a manager's periodic background tasks from start until close. */
+/** Runs a manager's periodic background tasks. */
 final class ManagerBackgroundTasks implements AutoCloseable {
-    /** How often an idle manager runs its leader duties and shares node heartbeats with the other managers. */
+    /**
+     * The interval of an idle manager's control loop. The loop runs the Raft leader's tasks and shares node heartbeats
+     * with the other managers.
+     */
     private static final Duration IDLE_TICK_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long the control loop runs at its fast rate after a state change, which may need follow-up work. */
+    /** How long the control loop runs more often after a state change. A change may need follow-up work. */
     private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(5);
 
     private static final Duration FLUSH_INTERVAL = Duration.ofSeconds(10);
@@ -46,13 +49,16 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     /** The interval between DNS lookups of this manager's own host name. The JVM caches results for 30 s. */
     private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(10);
 
-    /** How long a removed manager waits to lose its Raft vote before it assumes a partition and stops. */
+    /** How long a removed manager waits to be demoted from Raft voter. It then assumes a partition and stops. */
     private static final Duration DEMOTION_TIMEOUT = Duration.ofSeconds(60);
 
     /** The time without a leader after which this manager checks whether it was removed. Longer than an election. */
     private static final Duration LEADERLESS_THRESHOLD = Duration.ofSeconds(5);
 
-    /** The pool size: one thread runs the control loop, one may block on DNS, and one may block on disk I/O. */
+    /**
+     * The size of the thread pool. One thread runs the control loop, one may block on DNS, and one may block on disk
+     * I/O.
+     */
     private static final int THREADS = 4;
 
     private static final Logger LOGGER = System.getLogger(ManagerBackgroundTasks.class.getName());
@@ -70,7 +76,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     private final Semaphore changes = new Semaphore(0);
     private DataDirectory.ManagerAddresses savedAddresses;
 
-    /** This manager's current addresses, which may differ from those last submitted to the cluster. */
+    /** This manager's current addresses. The cluster state may still have older ones. */
     private volatile AdvertisedAddresses advertised;
 
     private volatile @Nullable AdvertisedAddresses published;
@@ -94,6 +100,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
             AdvertisedAddresses advertised,
             ManagerAddressBook addressBook,
             SealingKeyUpdater sealingKeyUpdater,
+            ManagerCertificateRenewer certificateRenewer,
             DataDirectory directory,
             ManagerCredentials credentials,
             Runnable onRemoval,
@@ -104,8 +111,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         this.advertised = advertised;
         this.addressBook = addressBook;
         this.sealingKeyUpdater = sealingKeyUpdater;
-        certificateRenewer = new ManagerCertificateRenewer(
-                directory.identityStore(), credentials, context.fabric().clock());
+        this.certificateRenewer = certificateRenewer;
         this.directory = directory;
         this.credentials = credentials;
         this.onRemoval = onRemoval;
@@ -156,7 +162,10 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         }
     }
 
-    /** Runs the Raft leader's duties and shares node heartbeats: often while work may be pending, otherwise slowly. */
+    /**
+     * Runs the manager's periodic tasks in a loop. Each iteration runs {@link LeaderController} and forwards node
+     * heartbeats to the other managers. The loop slows down when no work is pending.
+     */
     private void runControlLoop() {
         ReplicatedFabric fabric = context.fabric();
         LeaderController controller = new LeaderController(fabric, fabric.log(), context.presence(), fabric::time);
@@ -190,7 +199,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         context.presence().recordHeartbeat(context.self(), heartbeat);
     }
 
-    /** Checks that each online node has the expected netmap, using the heartbeats shared between managers. */
+    /** Checks that each online node has the expected netmap. It uses the heartbeats that managers share. */
     private void checkDrift() {
         for (Node node : context.fabric().view().nodes()) {
             if (node.isActive()) {
@@ -226,7 +235,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         }
     }
 
-    /** Stops this manager if the others report its removal, which it misses once they stop replicating to it. */
+    /** Stops this manager if other managers report that it was removed. Its own log may never receive the removal. */
     private void stopIfRemovalMissed() {
         long now = System.nanoTime();
         RaftMemberStatus log = context.fabric().log().status();
@@ -266,7 +275,10 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         }
     }
 
-    /** Stops this removed manager once it is no longer a Raft voter. Until then the others may need its vote. */
+    /**
+     * Stops this manager after its removal from the cluster. Waits until it is no longer a Raft voter, because the
+     * others may need its vote.
+     */
     private void stopOnceDemoted() {
         long now = System.nanoTime();
         Long since = removedAtNanos;
@@ -284,7 +296,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         }
     }
 
-    /** Persists the other managers' addresses, which are needed after a restart before the log is available. */
+    /** Saves the other managers' addresses to disk. After a restart, they are needed before the log is available. */
     private void saveManagerAddresses(FabricView view) {
         addressBook.update(view, context.fabric().log().status());
         DataDirectory.ManagerAddresses latest = addressBook.knownAddresses();
@@ -320,7 +332,10 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         }
     }
 
-    /** Submits this manager's addresses to the cluster if the replicated state differs, retrying until accepted. */
+    /**
+     * Publishes this manager's addresses to the cluster. Does nothing if the replicated state already has them. Retries
+     * until the update is accepted.
+     */
     private void publishAddresses(Node node) {
         AdvertisedAddresses current = advertised;
         boolean upToDate = node.endpoints().equals(current.endpoints())

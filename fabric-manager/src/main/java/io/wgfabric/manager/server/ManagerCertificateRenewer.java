@@ -18,9 +18,9 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Renews a manager's own certificate when it is due or the active CA changes, and persists the trust bundle. A manager
- * holds the CA key and issues its own certificate, so a cluster recovers even after all managers were down for a long
- * time. Not thread-safe.
+ * Renews a manager's own certificate. It does so when renewal is due or the active CA changes, and also persists the
+ * trust bundle. A manager holds the CA key and issues its own certificate, so a cluster recovers even after all
+ * managers were down for a long time. Not thread-safe.
  */
 final class ManagerCertificateRenewer {
     private static final Logger LOGGER = System.getLogger(ManagerCertificateRenewer.class.getName());
@@ -36,9 +36,9 @@ final class ManagerCertificateRenewer {
     }
 
     /**
-     * Returns whether the certificate is invalid now, or is due for renewal according to cluster time. A valid
-     * certificate is never renewed based on an unconfirmed local clock, because a certificate issued by a fast clock
-     * would lock this manager out.
+     * Returns whether the certificate needs renewal. It does if it is invalid now, or is due according to cluster time.
+     * A valid certificate is never renewed based on an unconfirmed local clock, because a certificate issued by a fast
+     * clock would lock this manager out.
      */
     private boolean isDue(X509Certificate certificate) {
         return !CertificateRenewalPolicy.isValid(certificate, clock.instant())
@@ -58,7 +58,10 @@ final class ManagerCertificateRenewer {
         return credentials.trustBundle().generationOf(credentials.certificate());
     }
 
-    /** Persists the trusted CAs, and renews this manager's certificate if needed. A failed write keeps the old one. */
+    /**
+     * Renews this manager's certificate if needed. Also persists the trusted CAs. A failed write keeps the old
+     * certificate.
+     */
     void renewIfNeeded(FabricView view, ClusterKeyring keyring) {
         try {
             credentials.updateTrustBundle(view);

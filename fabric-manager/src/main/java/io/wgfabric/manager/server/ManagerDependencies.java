@@ -43,7 +43,7 @@ public record ManagerDependencies(
                 CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
-    /** Returns a copy that supports only the commands of an older manager version, for tests. */
+    /** Returns a copy that imitates an older manager version in tests. It supports only that version's commands. */
     ManagerDependencies withFeatureLevel(int level) {
         return new ManagerDependencies(
                 frontend, logFactory, agentLauncher, clock, progress, level, passphrase, certificateLifetime);

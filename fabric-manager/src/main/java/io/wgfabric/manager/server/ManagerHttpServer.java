@@ -6,7 +6,7 @@ import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** The HTTP server that exposes a manager's API: either the standalone server or an embedding application's. */
+/** The HTTP server that exposes a manager's API. It is standalone or belongs to an embedding application. */
 public interface ManagerHttpServer {
     /** Checks that the HTTP server can start, before any state is changed. */
     void check(ServerSettings settings) throws IOException;

@@ -9,7 +9,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
@@ -22,8 +22,8 @@ import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.FailedInitCleanupHook;
 import io.wgfabric.manager.storage.HostPort;
-import io.wgfabric.manager.storage.InitCleanupHook;
 import io.wgfabric.manager.storage.SealingKeyFile;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -50,7 +50,7 @@ final class ManagerLauncher {
         AdvertisedAddresses baseAddresses = preflight(settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
         ReplicatedFabric fabric = null;
-        InitCleanupHook cleanupHook = InitCleanupHook.register(directory);
+        FailedInitCleanupHook cleanupHook = FailedInitCleanupHook.register(directory);
         try {
             ClusterBootstrap bootstrap = ClusterBootstrap.prepare(pools, environment);
             ManagerCredentials credentials = bootstrap.credentials();
@@ -61,7 +61,7 @@ final class ManagerLauncher {
             AdvertisedAddresses advertised =
                     baseAddresses.withKey(keyFile.managerKey().publicKey());
             ManagerAddressBook addressBook = new ManagerAddressBook(bootstrap.self());
-            fabric = new ReplicaLauncher(bootstrap.cluster(), bootstrap.self(), credentials, addressBook)
+            fabric = new RaftReplicaLauncher(bootstrap.cluster(), bootstrap.self(), credentials, addressBook)
                     .open(directory.epoch().number(), settings, directory, true, environment);
             bootstrap.commit(fabric, directory, settings, advertised);
             directory.saveOperator(bootstrap.operatorFile(advertised.services().api()));
@@ -121,7 +121,10 @@ final class ManagerLauncher {
         return resume(directory, settings, advertised, environment, keyFile, true);
     }
 
-    /** Joins the sole manager of a new or restored cluster through its own replica, and persists its node files. */
+    /**
+     * Registers a cluster's first manager as a node. The cluster may be new or restored. Also stores the manager's keys
+     * and identity.
+     */
     static void joinInitial(
             BootstrapManager manager,
             ReplicatedFabric fabric,
@@ -131,7 +134,7 @@ final class ManagerLauncher {
             AdvertisedAddresses advertised)
             throws IOException {
         NodeStore node = new NodeStore(directory.identityStore());
-        NodeKeys keys = node.createKeys();
+        NodePublicKeys keys = node.createKeys();
         Netmap netmap = manager.register(fabric, actor, keys, settings, advertised);
         node.completeJoin(
                 manager.identity(netmap, settings, advertised),
@@ -192,7 +195,10 @@ final class ManagerLauncher {
         return resume(directory, settings, advertised, environment, keyFile, false);
     }
 
-    /** Fails if a copy of this manager is running, because each would acknowledge Raft entries that the other lacks. */
+    /**
+     * Fails if another instance of this manager is running. Each instance would acknowledge Raft entries that the other
+     * lacks.
+     */
     private static void requireNoClone(DataDirectory directory, ServerSettings stored, ManagerDependencies environment)
             throws IOException {
         IdentityStore.Identity identity = directory.identityStore().identity();
@@ -204,12 +210,13 @@ final class ManagerLauncher {
                 remote -> remote.node().equals(identity.node()),
                 environment.clock());
         if (ConnectivityProbe.isTrustedServer(api, credentials.sslContext(selfTrust))) {
-            throw new IOException("this manager is already running at " + api + ": " + directory.root()
-                    + " is a copy of its data directory and must not be used; join with a new directory and token");
+            throw new IOException("another instance of this manager is already running at " + api + ": "
+                    + directory.root() + " is a copy of its data directory and must not be used; to add a "
+                    + "manager, join with an empty directory and a new token");
         }
     }
 
-    /** Checks that this machine can satisfy the settings, and returns the addresses that the manager will advertise. */
+    /** Checks that this machine can run a manager with these settings. Returns the addresses to advertise. */
     static AdvertisedAddresses preflight(ServerSettings settings, ManagerDependencies environment) throws IOException {
         PortChecker.check(settings, environment.frontend());
         if (settings.tunnel()) {
@@ -218,7 +225,7 @@ final class ManagerLauncher {
         return AdvertisedAddresses.of(settings, environment.featureLevel());
     }
 
-    /** Starts a manager from an initialized data directory, and returns once a quorum has confirmed the local state. */
+    /** Starts a manager from an existing data directory. Returns once a quorum has confirmed the local state. */
     private static ManagerServer resume(
             DataDirectory directory,
             ServerSettings settings,
@@ -234,7 +241,7 @@ final class ManagerLauncher {
             requireIntact(directory, epoch);
             ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
             ManagerAddressBook addressBook = loadAddressBook(directory, identity.node(), environment.clock());
-            fabric = new ReplicaLauncher(identity.cluster(), identity.node(), credentials, addressBook)
+            fabric = new RaftReplicaLauncher(identity.cluster(), identity.node(), credentials, addressBook)
                     .open(epoch.number(), settings, directory, false, environment);
             if (!epoch.begun()) {
                 directory.saveEpoch(epoch.withLog());
@@ -272,13 +279,14 @@ final class ManagerLauncher {
     }
 
     /**
-     * Fails if the data directory has an unfinished quorum recovery or has lost its Raft log. A manager must not rejoin
-     * under its old ID without the entries that it acknowledged.
+     * Checks that the data directory is safe to start from. Fails if a quorum recovery is unfinished or the Raft log is
+     * lost. A manager must not rejoin under its old ID without the entries that it acknowledged.
      */
     private static void requireIntact(DataDirectory directory, DataDirectory.EpochState epoch) throws IOException {
         if (epoch.recovering() != null) {
-            throw new IOException("recovery to epoch " + epoch.number() + " in " + directory.root()
-                    + " was interrupted; finish it with 'fabric server recover --data " + directory.root() + " --yes'");
+            throw new IOException("cluster recovery in " + directory.root() + " was interrupted"
+                    + " (it raises the recovery counter to epoch " + epoch.number() + ");"
+                    + " finish it with 'fabric server recover --data " + directory.root() + " --yes'");
         }
         if (epoch.begun() && !directory.hasLog()) {
             throw new IOException("the Raft log is missing from " + directory.root()
@@ -287,7 +295,10 @@ final class ManagerLauncher {
         }
     }
 
-    /** Returns a task that renews this manager's certificate locally, because the others reject an expired one. */
+    /**
+     * Returns a task that renews this manager's certificate locally. The other managers would reject an expired
+     * certificate.
+     */
     private static Runnable renewalTask(
             DataDirectory directory,
             ManagerCredentials credentials,
@@ -315,7 +326,10 @@ final class ManagerLauncher {
         };
     }
 
-    /** Closes the replica and releases the data directory, deleting it if {@code discard} is set. */
+    /**
+     * Releases the resources of a manager. Closes the replica and releases the data directory. Deletes the directory if
+     * {@code discard} is set.
+     */
     static void cleanUp(DataDirectory directory, @Nullable ReplicatedFabric fabric, boolean discard)
             throws IOException {
         // Clear the interrupt that aborted startup, so that it does not also abort the wait for the log's threads.

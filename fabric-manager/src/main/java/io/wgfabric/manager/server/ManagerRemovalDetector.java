@@ -21,8 +21,8 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects whether this manager was removed from the cluster, by polling the others while it has no quorum. A manager
- * that was excluded by a recovery, or that missed the end of its own removal, would otherwise wait forever.
+ * Detects whether this manager was removed from the cluster. It polls the other managers while this one has no quorum.
+ * A manager that was excluded by a recovery, or that missed the end of its own removal, would otherwise wait forever.
  * Non-blocking and not thread-safe.
  */
 final class ManagerRemovalDetector {
@@ -42,7 +42,10 @@ final class ManagerRemovalDetector {
         this.localVersion = localVersion;
     }
 
-    /** Creates a detector that ignores responses older than this manager's stored netmap or Raft replica. */
+    /**
+     * Creates a detector for this manager's removal from the cluster. It ignores removal reports that are older than
+     * the local cluster state.
+     */
     static ManagerRemovalDetector of(DataDirectory directory, ManagerCredentials credentials, ReplicatedFabric fabric)
             throws IOException {
         IdentityStore.Identity identity = directory.identityStore().identity();
@@ -66,7 +69,7 @@ final class ManagerRemovalDetector {
         });
     }
 
-    /** Throws if another manager has reported this one as removed; otherwise polls them again if that is due. */
+    /** Throws if this manager was removed from the cluster. Polls the other managers periodically to find out. */
     void check() throws IOException {
         if (!pendingPoll.isDone()) {
             return;
@@ -75,8 +78,9 @@ final class ManagerRemovalDetector {
         if (removedAt != null) {
             StateVersion ownVersion = localVersion.get();
             String reason = removedAt.epoch() > ownVersion.epoch()
-                    ? "the cluster was recovered to epoch " + removedAt.epoch()
-                            + " without this manager, which is still in epoch " + ownVersion.epoch()
+                    ? "this manager was left out of a disaster recovery"
+                            + " (the cluster was recovered to epoch " + removedAt.epoch()
+                            + "; this manager is still in epoch " + ownVersion.epoch() + ")"
                     : "this manager is no longer a cluster member";
             throw new IOException(reason + "; delete its data directory and rejoin with a new token");
         }
@@ -87,8 +91,9 @@ final class ManagerRemovalDetector {
     }
 
     /**
-     * Returns the state version at which another manager reports this one as removed, or null if none does. Versions
-     * older than the local one are ignored. So are managers without a leader, which may still need this one's vote.
+     * Asks the other managers whether this manager was removed from the cluster. Returns the state version in their
+     * reply if so, or else null. Versions older than the local one are ignored. So are managers without a leader, which
+     * may still need this one's vote.
      */
     private @Nullable StateVersion poll() {
         for (ControlPlaneClient manager : managers) {

@@ -103,7 +103,10 @@ public final class ManagerServer implements AutoCloseable {
         return run(dataDirectory, settings, List.of(), environment);
     }
 
-    /** Restarts an existing manager, with extra API addresses of the others. Returns once a quorum is connected. */
+    /**
+     * Restarts an existing manager and returns once a quorum is connected. {@code managers} lists additional API
+     * addresses of the other managers.
+     */
     public static ManagerServer run(
             Path dataDirectory, ServerSettings settings, List<HostPort> managers, ManagerDependencies environment)
             throws IOException {
@@ -211,6 +214,8 @@ public final class ManagerServer implements AutoCloseable {
                 advertised,
                 addressBook,
                 sealingKeyUpdater,
+                new ManagerCertificateRenewer(
+                        node, credentials, context.fabric().clock()),
                 directory,
                 credentials,
                 this::onRemoved,
@@ -241,7 +246,7 @@ public final class ManagerServer implements AutoCloseable {
         closeAsync();
     }
 
-    /** Closes the server on a new thread, so that a background task can call this without deadlocking. */
+    /** Closes the server on a new thread. A background task can call this without deadlocking. */
     private void closeAsync() {
         new Thread(this::close, "fabric-stop").start();
     }
@@ -254,7 +259,7 @@ public final class ManagerServer implements AutoCloseable {
         return context.tokens();
     }
 
-    /** Returns the local replica, which is closed together with the server. */
+    /** Returns this manager's replica of the cluster state. It is closed together with the server. */
     public ReplicatedFabric fabric() {
         return context.fabric();
     }
@@ -263,7 +268,7 @@ public final class ManagerServer implements AutoCloseable {
         return settings;
     }
 
-    /** Blocks until the server is closed, and returns whether it was removed from the cluster. */
+    /** Blocks until the server is closed. Returns whether this manager was removed from the cluster. */
     public boolean awaitStop() throws InterruptedException {
         stopped.await();
         return removed.get();
@@ -274,7 +279,7 @@ public final class ManagerServer implements AutoCloseable {
         return haltCause;
     }
 
-    /** Stops the server, transferring leadership and keeping the data directory for the next start. Idempotent. */
+    /** Stops the server. Transfers Raft leadership and keeps the data directory for the next start. Idempotent. */
     @Override
     public void close() {
         if (closing.compareAndSet(false, true)) {

@@ -19,8 +19,9 @@ public final class NativeCryptoInstaller {
     private NativeCryptoInstaller() {}
 
     /**
-     * Makes the native provider the preferred one for the whole process, if it can be loaded. Call this before any
-     * other use of cryptography, and only from a main program: a library leaves the choice to its application.
+     * Installs the native crypto provider as the process-wide default. Does nothing if the provider cannot be loaded.
+     * Call this before any other use of cryptography, and only from a main program: a library leaves the choice to its
+     * application.
      *
      * @return whether the provider was installed
      */

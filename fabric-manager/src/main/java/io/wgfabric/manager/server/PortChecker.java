@@ -36,7 +36,10 @@ public final class PortChecker {
         }
     }
 
-    /** Checks all ports except WireGuard's, which the interfaces keep while the manager is stopped. */
+    /**
+     * Checks that the manager's ports are free. Skips the WireGuard ports, which stay bound while the manager is
+     * stopped.
+     */
     static void checkProcessPorts(ServerSettings settings, ManagerHttpServer frontend) throws IOException {
         frontend.check(settings);
         InetAddress bind = bindAddress(settings);

@@ -169,8 +169,9 @@ public final class QuorumRecovery implements AutoCloseable {
         List<String> reachable = reachableManagers();
         if (!reachable.isEmpty()) {
             throw new IOException("manager " + String.join(", ", reachable)
-                    + " is still reachable, so recovery would split the cluster; restart the"
-                    + " surviving managers, or shut them down permanently and retry");
+                    + " is still reachable, so recovery would split the cluster;"
+                    + " either restart this manager normally instead of recovering,"
+                    + " or permanently shut down the reachable managers and retry");
         }
     }
 
@@ -193,8 +194,9 @@ public final class QuorumRecovery implements AutoCloseable {
                 HostPort replication = HostPort.parse(address, ServerSettings.DEFAULT_REPLICATION_PORT);
                 probes.putIfAbsent("at " + replication, supplyAsync(() -> acceptsTcp(replication), executor));
             }
-            return probes.keySet().stream()
-                    .filter(label -> awaitProbe(probes.get(label)))
+            return probes.entrySet().stream()
+                    .filter(probe -> awaitProbe(probe.getValue()))
+                    .map(Map.Entry::getKey)
                     .toList();
         } finally {
             executor.shutdownNow();
@@ -229,7 +231,7 @@ public final class QuorumRecovery implements AutoCloseable {
                 credentials::trustBundle, identity.cluster(), other -> other.role() == Role.MGMT, environment.clock()));
     }
 
-    /** Starts the recovery by persisting a new epoch number, which permanently fences off the old managers. */
+    /** Starts the quorum recovery. Persists a new epoch number, which permanently fences off the old managers. */
     void begin(String user, String reason) throws IOException {
         if (!plan.inProgress()) {
             directory.saveEpoch(new EpochState(plan.epoch(), true, new PendingRecovery(user, reason)));
@@ -246,8 +248,8 @@ public final class QuorumRecovery implements AutoCloseable {
         PendingRecovery pending = Objects.requireNonNull(directory.epoch().recovering());
         NodeId self = identity.node();
         ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
-        ReplicaLauncher launcher =
-                new ReplicaLauncher(identity.cluster(), self, credentials, new ManagerAddressBook(self));
+        RaftReplicaLauncher launcher =
+                new RaftReplicaLauncher(identity.cluster(), self, credentials, new ManagerAddressBook(self));
         try (ReplicatedFabric fabric = launcher.open(plan.epoch(), settings, directory, false, environment)) {
             RecoverCluster recover = new RecoverCluster(plan.epoch(), self, pending.reason());
             BootstrapCommandSubmitter.submit(fabric, Actor.system(pending.who()), "recover:" + plan.epoch(), recover);

@@ -19,16 +19,16 @@ final class ReplicaCatchUpWaiter {
     private static final long POLL_MILLIS = 20;
     private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(3);
 
-    /** The maximum wait at startup for the managers to agree on the time, in case one never reports its clock. */
+    /** The maximum wait at startup for the managers to agree on the time. A manager might never report its clock. */
     private static final Duration CLUSTER_TIME_TIMEOUT = Duration.ofSeconds(5);
 
     private ReplicaCatchUpWaiter() {}
 
     /**
-     * Waits until a quorum confirms that the local state is current, and checks that this manager is a member. A stale
-     * state would treat recently joined nodes, possibly including this manager, as removed. It then waits briefly for
-     * cluster time: until clocks are compared, commands do not advance the time, and a recently expired token would be
-     * accepted.
+     * Waits until this manager's replicated state is up to date. A quorum must confirm this, because a stale state
+     * would treat recently joined nodes, possibly including this manager, as removed. The method also checks that this
+     * manager is a member. It then waits briefly for cluster time: until clocks are compared, commands do not advance
+     * the time, and a recently expired token would be accepted.
      *
      * @param renewal run every few seconds while waiting, because a certificate issued with a wrong clock locks this
      *     manager out until the clock is corrected and the certificate is reissued
@@ -55,7 +55,10 @@ final class ReplicaCatchUpWaiter {
         }
     }
 
-    /** Returns whether the time agreed by the managers is known, or the cluster is too old to support it. */
+    /**
+     * Returns whether the managers have agreed on the current time. Also true if the cluster's feature level predates
+     * that feature.
+     */
     private static boolean isClusterTimeReady(ReplicatedFabric fabric) {
         return fabric.view().cluster().orElseThrow().level() < FeatureLevels.CLUSTER_TIME
                 || fabric.clock().clusterTime().isPresent();
@@ -72,7 +75,7 @@ final class ReplicaCatchUpWaiter {
         return view.cluster().isPresent() && view.node(self).isPresent();
     }
 
-    /** A condition that retries a quorum read until it succeeds. */
+    /** A wait condition that becomes true once a quorum read succeeds. Failed reads are retried. */
     private static final class QuorumReadCondition implements BooleanSupplier {
         private final ReplicatedFabric fabric;
         private CompletableFuture<FabricView> pendingRead;

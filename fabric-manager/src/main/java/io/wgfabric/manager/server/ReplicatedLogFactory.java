@@ -62,7 +62,7 @@ public interface ReplicatedLogFactory {
     }
 
     /**
-     * Returns a factory for the production log with a fixed election timeout.
+     * Returns a factory for the JGroups-based Raft log. The log uses a fixed election timeout.
      *
      * @param electionTimeout the minimum time without a heartbeat before a follower starts an election; it waits up to
      *     twice as long. A leader sends five heartbeats in this time

@@ -31,7 +31,10 @@ final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
         return identity.role() == Role.MGMT && isAllowed(identity.node());
     }
 
-    /** Returns whether a Raft member, whose certificate is already verified, may send messages to this one. */
+    /**
+     * Returns whether a Raft member may send messages to this manager. The sender's certificate must already be
+     * verified.
+     */
     boolean isAllowed(String member) {
         return NodeId.isValid(member) && isAllowed(new NodeId(member));
     }
@@ -60,7 +63,7 @@ final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
         return !isUpToDate(currentView) && !(currentView != null && currentView.isRemovedManager(manager));
     }
 
-    /** Returns whether the local cluster state is known to be current, which is true only on the Raft leader. */
+    /** Returns whether the local cluster state is known to be current. Only the Raft leader can know this. */
     private boolean isUpToDate(@Nullable FabricView currentView) {
         ReplicatedLog currentLog = log;
         return currentView != null

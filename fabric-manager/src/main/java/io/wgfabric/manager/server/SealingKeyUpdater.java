@@ -14,7 +14,7 @@ import java.lang.System.Logger.Level;
 import java.util.Arrays;
 
 /**
- * Keeps this manager's copy of the sealing key, which encrypts the cluster's secrets, up to date. After a rotation it
+ * Updates this manager's copy of the key that encrypts cluster secrets. After a rotation of this sealing key, it
  * unwraps the new key, persists it, and supplies it to joining managers. Every call compares against the current state,
  * so a missed or interrupted rotation is completed by the next call. Thread-safe.
  */
@@ -32,7 +32,7 @@ final class SealingKeyUpdater {
     }
 
     /**
-     * Returns the key that decrypts the secrets in the given cluster state, which must be the latest local one.
+     * Returns the key that decrypts the cluster's secrets. {@code view} must be the latest local state.
      *
      * @throws CryptoException if this manager cannot obtain the cluster's sealing key
      * @throws UncheckedIOException if the new key cannot be persisted
@@ -85,17 +85,18 @@ final class SealingKeyUpdater {
     private void installWrappedKey(FabricView view) throws IOException {
         byte[] newKey = SealingKeyRotation.unwrap(view, self, file.managerKey());
         if (newKey == null) {
-            throw new CryptoException("this manager's sealing key cannot decrypt the cluster secrets, and"
-                    + " the cluster holds no copy of the current key for this manager;"
+            throw new CryptoException("cannot decrypt the cluster secrets:"
+                    + " this manager's sealing key is wrong or outdated,"
+                    + " and it cannot obtain the current key from the cluster;"
                     + " restore the key file, or remove this manager and rejoin");
         }
         try {
             if (!SealingKeyRotation.unsealsAll(view, newKey)) {
-                throw new CryptoException("the new sealing key sent to this manager cannot decrypt"
-                        + " the cluster's secrets; rotate the sealing key again");
+                throw new CryptoException("cannot decrypt the cluster's secrets with the new encryption key "
+                        + "(sealing key) that this manager received; rotate that key again");
             }
             file.replace(newKey);
-            String message = "Saved sealing key generation {0} (the new key that encrypts the cluster secrets)";
+            String message = "Saved the new sealing key (version {0}), which encrypts the cluster secrets";
             LOGGER.log(
                     Level.INFO, message, Integer.toString(view.sealingKeyState().generation()));
         } finally {

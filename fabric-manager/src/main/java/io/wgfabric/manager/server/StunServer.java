@@ -19,7 +19,7 @@ import java.util.Optional;
  * socket buffer, and clients retry.
  */
 final class StunServer implements AutoCloseable {
-    /** The maximum burst of STUN responses to one address, which limits reflection attacks. */
+    /** The maximum burst of STUN responses to one address. The limit mitigates reflection attacks. */
     static final int BURST = 200;
 
     static final int PER_SECOND = 20;

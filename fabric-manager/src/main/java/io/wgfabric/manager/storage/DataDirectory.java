@@ -71,7 +71,7 @@ public final class DataDirectory implements AutoCloseable {
     public record ManagerAddresses(List<String> replication, List<String> api) {
         public static final ManagerAddresses NONE = new ManagerAddresses(List.of(), List.of());
 
-        /** The maximum length of each address list, enough to combine every manager's host with every port. */
+        /** The maximum length of each stored list of manager addresses. It fits every host and port combination. */
         private static final int MAX_ADDRESSES = Limits.MAX_MANAGERS * Limits.MAX_MANAGERS;
 
         public static ManagerAddresses of(Collection<Node> managers, NodeId self) {
@@ -98,7 +98,10 @@ public final class DataDirectory implements AutoCloseable {
                     .toList();
         }
 
-        /** Adds managers by API address. Their replication ports are unknown, so every known port is tried. */
+        /**
+         * Returns a copy with the given manager API addresses added. The replication ports of these managers are
+         * unknown, so every known port is tried.
+         */
         public ManagerAddresses withHints(List<HostPort> hints, int ownReplicationPort) {
             Set<Integer> ports = new LinkedHashSet<>(List.of(ownReplicationPort));
             for (String address : replication) {
@@ -127,10 +130,13 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Who started an unfinished quorum recovery, and why. A retry reuses both to submit the same command. */
+    /**
+     * A record of an unfinished quorum recovery. It says who started the recovery and why. A retry reuses both to
+     * submit the same command.
+     */
     public record PendingRecovery(String who, String reason) {}
 
-    /** Returns the path of the admin credential file, which exists only in the first manager's data directory. */
+    /** Returns the path of the admin credential file. Only the first manager has this file. */
     public static Path operatorFile(Path root) {
         return root.resolve(OPERATOR);
     }
@@ -151,7 +157,7 @@ public final class DataDirectory implements AutoCloseable {
         return List.copyOf(addresses);
     }
 
-    /** Locks a data directory for a new manager, creating it if necessary. Fails if it already holds a manager. */
+    /** Creates and locks the data directory of a new manager. It may already exist, but must not hold a manager. */
     public static DataDirectory create(Path root) throws IOException {
         boolean created = !Files.exists(root);
         AtomicFiles.createDirectory(root);
@@ -239,7 +245,7 @@ public final class DataDirectory implements AutoCloseable {
         return OfflineRaftLog.exists(root.resolve(RAFT));
     }
 
-    /** Returns the persisted cluster epoch (disaster recovery counter), which is 1 by default. */
+    /** Returns the stored cluster epoch, a number that starts at 1 and increases with each disaster recovery. */
     public EpochState epoch() throws IOException {
         return Files.exists(root.resolve(EPOCH)) ? read(EPOCH, EpochState.class) : new EpochState(1, false, null);
     }
@@ -275,7 +281,7 @@ public final class DataDirectory implements AutoCloseable {
         write(SETTINGS, settings);
     }
 
-    /** Records a newly created key file, which may be outside this directory, for cleanup on failure. */
+    /** Registers a new key file for deletion if setup fails. The file may be outside this directory. */
     public void markKeyFileCreated(Path file) {
         createdKeyFile = file;
     }
@@ -289,7 +295,9 @@ public final class DataDirectory implements AutoCloseable {
         return settings.sealingKey() == null ? root.resolve(SEALING_KEY) : Path.of(settings.sealingKey());
     }
 
-    /** Updates the CA certificate in this directory's operator credential file, so that new copies are current. */
+    /**
+     * Updates the CA certificate in the stored operator credential file. Copies made later then have the current CA.
+     */
     public void updateOperatorCa(X509Certificate activeCa) throws IOException {
         Path file = operatorFile(root);
         if (!Files.exists(file)) {

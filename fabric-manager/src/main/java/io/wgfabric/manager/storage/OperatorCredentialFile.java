@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * An operator's credential file, with the manager addresses and the CA that CLI commands need. Anyone who can read the
- * file has the credential, so it must be readable only by its owner.
+ * An operator's credential file for the CLI. It includes the manager addresses and the CA certificate. Anyone who can
+ * read the file has the credential, so it must be readable only by its owner.
  *
  * @param managers the API addresses, as {@code HOST:PORT}
  * @param authority the DER-encoded cluster CA certificate, either self-signed or cross-signed by the previous CA
@@ -53,12 +53,15 @@ public record OperatorCredentialFile(
         }
     }
 
-    /** Creates a credential file without an OIDC session, whose credential is valid until revoked. */
+    /** Creates a credential file that has no OIDC session. The credential is valid until revoked. */
     public OperatorCredentialFile(ClusterId cluster, List<String> managers, Bytes authority, String credential) {
         this(cluster, managers, authority, credential, null);
     }
 
-    /** Returns these credentials, first refreshing and saving a user's ID token if that is due. */
+    /**
+     * Refreshes the user's OIDC ID token if it is due for renewal. Saves a refreshed token to {@code file}, and returns
+     * the current credentials.
+     */
     public OperatorCredentialFile refreshIfDue(Path file) throws IOException {
         if (signIn == null || signIn.refreshToken() == null || Instant.now().isBefore(signIn.renewAt())) {
             return this;
@@ -81,13 +84,14 @@ public record OperatorCredentialFile(
         try {
             return Json.mapper().readValue(Files.readAllBytes(file), OperatorCredentialFile.class);
         } catch (NoSuchFileException e) {
-            throw new IOException("operator file " + file + " not found; specify another with --context", e);
+            throw new IOException("operator credential file " + file + " not found; specify another with --context", e);
         } catch (AccessDeniedException e) {
             throw new IOException(
-                    "cannot read " + file + ": permission denied; run as its owner or select another with --context",
+                    "cannot read " + file + ": permission denied; run as the file's owner,"
+                            + " or select another credential with --context",
                     e);
         } catch (JacksonException e) {
-            throw new IOException(file + " is not a valid operator file", e);
+            throw new IOException(file + " is not a valid operator credential file", e);
         }
     }
 

@@ -3,7 +3,7 @@ package io.wgfabric.manager.storage;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Supplies the passphrase that protects a manager's key file, whose key encrypts the cluster's secrets. */
+/** Supplies the passphrase for a manager's key file. The key in that file encrypts the cluster's secrets. */
 public interface PassphraseProvider {
     /** A provider that has no passphrase. */
     PassphraseProvider NONE = required -> null;

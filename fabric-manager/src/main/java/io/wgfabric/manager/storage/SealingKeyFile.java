@@ -93,7 +93,10 @@ public final class SealingKeyFile {
         }
     }
 
-    /** Opens the key file left by an interrupted join, whose retry must use the same public key, or creates one. */
+    /**
+     * Opens or creates the key file for a joining manager. An interrupted join leaves its file behind, because the
+     * retry must use the same public key.
+     */
     public static SealingKeyFile openForJoin(Path file, PassphraseProvider passphrase) throws IOException {
         if (!Files.exists(file)) {
             return create(file, null, passphrase);
@@ -105,7 +108,7 @@ public final class SealingKeyFile {
         return existing;
     }
 
-    /** Opens an existing key file, unless other users can access it. */
+    /** Opens an existing key file. Fails if other users can access the file. */
     public static SealingKeyFile open(Path file, PassphraseProvider passphrase) throws IOException {
         byte[] bytes = read(file);
         try {
@@ -113,7 +116,7 @@ public final class SealingKeyFile {
         } catch (JacksonException | CryptoException e) {
             String reason = e instanceof CryptoException
                     ? file + ": " + e.getMessage()
-                    : file + " is not a valid sealing key file";
+                    : file + " is not a valid sealing key file (the key that encrypts cluster secrets)";
             throw new IOException(reason + (reason.contains("passphrase") ? "" : "; restore it from a backup"), e);
         } finally {
             Arrays.fill(bytes, (byte) 0);
@@ -126,7 +129,8 @@ public final class SealingKeyFile {
                 throw new IOException(file + " is accessible to other users; run 'chmod 600 " + file + "'");
             }
             if (Files.size(file) > MAX_BYTES) {
-                throw new IOException(file + " is not a valid sealing key file; specify another with --sealing-key");
+                throw new IOException(
+                        file + " is corrupt or is not a sealing key file; specify another with --sealing-key");
             }
             return Files.readAllBytes(file);
         } catch (NoSuchFileException e) {

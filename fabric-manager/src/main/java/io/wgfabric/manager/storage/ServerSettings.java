@@ -43,14 +43,15 @@ public record ServerSettings(
             throw new IllegalArgumentException("the API port and the replication port must differ");
         }
         if (wireguardPort == sparePort) {
-            throw new IllegalArgumentException("the main and spare WireGuard ports must differ");
+            throw new IllegalArgumentException("the WireGuard port (--wireguard-port) and the port used "
+                    + "during key rotation (--spare-port) must differ");
         }
         if (stunPort == wireguardPort || stunPort == sparePort) {
             throw new IllegalArgumentException("the STUN port must differ from the WireGuard ports");
         }
     }
 
-    /** Creates settings that store the encryption key for cluster secrets in the data directory. */
+    /** Creates settings with the default location for the secrets encryption key. That is the data directory. */
     public ServerSettings(
             String name,
             String advertise,

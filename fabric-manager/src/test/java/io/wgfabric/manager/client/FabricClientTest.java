@@ -62,14 +62,14 @@ class FabricClientTest {
         server.stop(0);
     }
 
-    private static void assertDecodesAllFields(Response<?> response) {
+    private static void assertDecodesAllFields(ManagerResponse<?> response) {
         assertFalse(response.isStale());
         assertEquals(response.json().toString(), Json.mapper().writeValueAsString(response.value()));
     }
 
     @Test
     void decodesResponsesWithoutLoss() {
-        Response<CreateTokenResponse> created =
+        ManagerResponse<CreateTokenResponse> created =
                 client.createToken(CreateTokenRequest.builder().tags("web").build());
         assertDecodesAllFields(created);
         assertDecodesAllFields(client.getToken(created.value().row().id().text()));
@@ -101,7 +101,7 @@ class FabricClientTest {
         server.createContext("/v1/nodes", FabricClientTest::serveNodesOfNewerManager);
         AtomicInteger staleReads = new AtomicInteger();
 
-        Response<List<NodeInfo>> nodes =
+        ManagerResponse<List<NodeInfo>> nodes =
                 client.withStaleListener(staleReads::incrementAndGet).listNodes();
 
         assertEquals(

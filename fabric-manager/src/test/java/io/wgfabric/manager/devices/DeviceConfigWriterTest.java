@@ -35,7 +35,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks device configurations with the official Android app's parser, the strictest one that can run in a test. */
+/**
+ * Checks generated client configurations with the WireGuard Android app's parser. It is the strictest parser that can
+ * run in a test.
+ */
 class DeviceConfigWriterTest {
     private static final PrivateKey KEY = PrivateKey.generate(new SecureRandom());
 

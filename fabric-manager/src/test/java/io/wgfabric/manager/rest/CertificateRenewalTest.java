@@ -37,7 +37,10 @@ import org.junit.jupiter.api.Test;
 class CertificateRenewalTest extends ManagerTestBase {
     private static final Duration LIFETIME = CertificateAuthority.NODE_CERT_LIFETIME;
 
-    /** Returns a node's client that accepts an expired manager certificate, as these tests advance the clock. */
+    /**
+     * Returns a REST client that authenticates as a node. It accepts an expired manager certificate, because these
+     * tests advance the clock.
+     */
     private TestRestClient client(KeyPair keyPair, X509Certificate certificate) {
         X509Certificate ca = manager.context.keyring().ca().certificate();
         SSLContext tls = TlsContexts.context(keyPair.getPrivate(), certificate, ca, manager.trustIgnoringExpiry());

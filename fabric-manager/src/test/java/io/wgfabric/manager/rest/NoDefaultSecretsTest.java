@@ -44,7 +44,10 @@ class NoDefaultSecretsTest {
         assertEquals(2 * first.size(), all.size(), "all secrets must be distinct");
     }
 
-    /** Installs a new cluster and returns its owner-only files, encrypted secrets and public keys. */
+    /**
+     * Returns the secrets of a newly installed cluster. These include owner-only files, encrypted secrets and public
+     * keys.
+     */
     private static Map<String, String> installAndCollectSecrets(Path root) throws Exception {
         Map<String, String> secrets = new LinkedHashMap<>();
         Path data;
@@ -127,7 +130,7 @@ class NoDefaultSecretsTest {
         assertEquals(count, nonces.size());
     }
 
-    /** Returns the nonce of an encrypted secret, which follows the leading format byte. */
+    /** Returns the nonce of an encrypted secret. The nonce follows the leading format byte. */
     private static String nonce(Bytes sealed) {
         return sealed.hex().substring(2, 2 + NONCE_HEX_LENGTH);
     }

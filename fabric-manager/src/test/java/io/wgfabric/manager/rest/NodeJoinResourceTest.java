@@ -134,7 +134,10 @@ class NodeJoinResourceTest extends ManagerTestBase {
         assertEquals(1, useCount(token));
     }
 
-    /** The holder of a used-up token must not be able to flush other entries out of the audit log. */
+    /**
+     * Tests that rejected joins cannot flood the audit log. Otherwise the holder of a used-up token could push other
+     * entries out.
+     */
     @Test
     void excessRejectionsAreAggregatedAndRetriesStillSucceed() throws Exception {
         TokenIssuer.IssuedToken token = manager.issueToken(Role.PEER, 1);

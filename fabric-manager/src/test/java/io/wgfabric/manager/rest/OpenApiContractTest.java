@@ -165,7 +165,6 @@ class OpenApiContractTest extends ManagerTestBase {
 
     private record AuthorizedCaller(TestRestClient client, NodeId node) {}
 
-    /** Returns a client that may use the route and a node that it may target. */
     private AuthorizedCaller authorizedCaller(String route) throws Exception {
         if (openApi.isForOperators(route)) {
             NodeId node = ApiAuthorizationFixture.newNode(manager);

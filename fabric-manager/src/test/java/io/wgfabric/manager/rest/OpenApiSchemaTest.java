@@ -91,7 +91,7 @@ class OpenApiSchemaTest {
         assertFalse(validate(JSON_SCHEMA, unknownType).isEmpty());
     }
 
-    /** Template expressions and path parameters must correspond one to one (OpenAPI 3.1.1 section 4.8.8.2). */
+    /** The placeholders in a URL path must match the declared path parameters. See OpenAPI 3.1.1 section 4.8.8.2. */
     @Test
     void pathTemplatesMatchDeclaredParameters() {
         for (String route : openApi.routes()) {

@@ -169,7 +169,10 @@ class OperatorApiTest extends ManagerTestBase {
         assertProblem("last-manager", manager.operatorClient().send("DELETE", "/v1/nodes/m1"));
     }
 
-    /** Fakes a log status in which this manager and the others are voters, but only some are connected. */
+    /**
+     * Makes this manager report a fake list of Raft voters. It lists itself and {@code others}. Only this manager and
+     * {@code reachable} appear connected.
+     */
     private void fakeVoters(List<String> others, Set<String> reachable) {
         manager.log.overrideStatus(actual -> {
             TreeSet<String> voters = new TreeSet<>(others);

@@ -73,7 +73,7 @@ class RateLimitTest {
         }
     }
 
-    /** Endpoint updates are rate-limited because each one is sent to all other nodes and adds an audit entry. */
+    /** Tests that endpoint updates are rate-limited. Each one goes to all other nodes and adds an audit entry. */
     @Test
     void throttlesEndpointUpdatesExceptNoOps() throws Exception {
         try (TestManager manager = TestManager.start()) {
@@ -101,7 +101,10 @@ class RateLimitTest {
         return "{\"endpoints\":{\"addresses\":[\"192.0.2.9\"],\"mainPort\":" + port + ",\"sparePort\":51821}}";
     }
 
-    /** An operator must not be able to flush the audit log by creating thousands of tokens. */
+    /**
+     * Verifies that writes by non-admins are rate-limited. Otherwise, they could push entries out of the audit log by
+     * creating thousands of tokens.
+     */
     @Test
     void throttlesOperatorWritesButNotAdminWrites() {
         ClusterId cluster = ClusterId.of(1);

@@ -39,7 +39,7 @@ class AgentApprovalAndQuarantineTest extends ClusterTestBase {
         operator = cluster.operatorClient("m1");
     }
 
-    /** A fake WireGuard backend that counts calls, because real interfaces need privileges that tests lack. */
+    /** A fake WireGuard backend that counts calls. Real interfaces need privileges that tests lack. */
     private static final class CountingBackend implements WireGuardBackend {
         private final AtomicInteger changes = new AtomicInteger();
         private final AtomicInteger tearDowns = new AtomicInteger();
@@ -124,7 +124,10 @@ class AgentApprovalAndQuarantineTest extends ClusterTestBase {
         }
     }
 
-    /** A compromised manager must not be able to expose a node's local networks. */
+    /**
+     * Tests that an agent ignores subnet routes that it did not advertise. A compromised manager must not be able to
+     * expose a node's local networks.
+     */
     @Test
     void agentIgnoresRoutesNotAdvertisedLocally() throws Exception {
         join("web-1", Map.of("role", "peer"));
@@ -139,7 +142,7 @@ class AgentApprovalAndQuarantineTest extends ClusterTestBase {
 
             await().atMost(TIMEOUT)
                     .until(() -> new String(log.text(), StandardCharsets.UTF_8)
-                            .contains("forwarding to [192.0.2.0/24], but this host advertises only []"));
+                            .contains("to [192.0.2.0/24]: this host forwards only for its advertised routes []"));
             assertFalse(
                     Files.exists(root.resolve("web-1").resolve("forwarding.json")), "forwarding should not be enabled");
         }

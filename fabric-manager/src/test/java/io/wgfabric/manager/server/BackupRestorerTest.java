@@ -39,7 +39,7 @@ import org.junit.jupiter.api.function.Executable;
 @Tag("integration")
 class BackupRestorerTest extends ClusterTestBase {
 
-    /** Saves a backup as {@code fabric backup} does, and a separate copy of the sealing key. */
+    /** Saves a backup as {@code fabric backup} does. Also copies the encryption key to a separate file. */
     private Path backup(String manager) throws IOException {
         Path file = root.resolve("backup");
         try (InputStream in = cluster.operatorClient(manager).openStream("/v1/backup")) {
@@ -108,7 +108,9 @@ class BackupRestorerTest extends ClusterTestBase {
         assertEquals(2, view(newManager).stateVersion().epoch());
     }
 
-    /** Asserts that the state equals the backup except for its managers and two audit entries for the restore. */
+    /**
+     * Asserts that the restored state matches the backup. The managers differ, and the restore adds two audit entries.
+     */
     private static void assertRestoredFrom(FabricState backup, FabricView restoredView) {
         FabricView backupView = OfflineStateLoader.viewOf(backup);
         assertEquals(
@@ -189,7 +191,7 @@ class BackupRestorerTest extends ClusterTestBase {
 
         assertVerifyFails(IOException.class, "--backup-key", file, null);
         assertVerifyFails(BackupException.class, "wrong sealing key", file, otherKey);
-        assertVerifyFails(BackupException.class, "not a fabric backup file", key, key);
+        assertVerifyFails(BackupException.class, "not a WireGuard Fabric backup file", key, key);
         assertVerifyFails(IOException.class, "chmod 600", file, file);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         assertVerifyFails(IOException.class, "not a valid sealing key file", file, file);

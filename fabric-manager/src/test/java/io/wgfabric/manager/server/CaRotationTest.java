@@ -43,7 +43,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests CA rotation on running managers: no node has to rejoin, and the retired CA grants no access. */
+/** Tests CA rotation on running managers. No node may have to rejoin, and the retired CA must grant no access. */
 @Tag("integration")
 class CaRotationTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -61,7 +61,10 @@ class CaRotationTest extends ClusterTestBase {
         return view(server).signingKeyGenerations(SigningKeyType.AUTHORITY);
     }
 
-    /** Waits until every manager uses the second CA and trusts no CA older than the given one. */
+    /**
+     * Waits until every manager has switched to the second CA. CAs before {@code oldestGeneration} must no longer be
+     * trusted.
+     */
     private void awaitRotated(List<ManagerServer> servers, int oldestGeneration) {
         for (ManagerServer server : servers) {
             awaitRotated(server, root.resolve(server.settings().name()), oldestGeneration);
@@ -97,7 +100,7 @@ class CaRotationTest extends ClusterTestBase {
                         == 1);
     }
 
-    /** Renews a peer's certificate as its agent would, until it is issued by the second CA. */
+    /** Renews a peer's certificate as the agent would. Returns once the certificate comes from the new CA. */
     private static void renewCertificate(TestPeer peer) throws IOException {
         peer.syncNetmap();
         NodeStore store = peer.store();
@@ -280,7 +283,7 @@ class CaRotationTest extends ClusterTestBase {
         assertEquals(1, peer.trustBundle().entries().size());
     }
 
-    /** Restarts both managers at once, so that they must recover the CA rotation's progress from disk. */
+    /** Restarts both managers at once. They must then recover the CA rotation's progress from disk. */
     private List<ManagerServer> restartAll(List<ManagerServer> managers) throws Exception {
         managers.forEach(ManagerServer::close);
         CompletableFuture<ManagerServer> second = CompletableFuture.supplyAsync(unchecked(() -> cluster.run("m2")));

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that secrets are compared in constant time (TS-2025-003), by scanning the sources against an allowlist. */
+/** Checks that secrets are compared in constant time. It scans the sources against an allowlist (see TS-2025-003). */
 class ConstantTimeComparisonTest {
     private static final List<String> MODULES = List.of(
             "fabric-api",
@@ -43,7 +43,7 @@ class ConstantTimeComparisonTest {
             "PublicKey.java", "public keys",
             "JsonSchemaGenerator.java", "method parameters",
             "SecretBuffer.java", "terminator bytes of a response",
-            "SignatureProviders.java", "common prefix of encoded public keys",
+            "SignatureProviderSelector.java", "common prefix of encoded public keys",
             "UapiCodec.java", "field names, not values");
 
     private static Map<Path, String> sources() throws IOException {

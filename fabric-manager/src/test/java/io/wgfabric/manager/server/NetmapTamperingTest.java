@@ -17,7 +17,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -75,9 +75,12 @@ class NetmapTamperingTest {
 
     private Agent agent;
 
-    /** A fake WireGuard backend that reports no interfaces, so the agent always applies its full configuration. */
+    /**
+     * A fake WireGuard backend that records the agent's changes. It reports no interfaces, so the agent always applies
+     * its full configuration.
+     */
     private static final class RecordingBackend implements WireGuardBackend {
-        /** The peer set of each WireGuard configuration that the agent applied, without consecutive duplicates. */
+        /** The peers in each WireGuard configuration that the agent applied. Consecutive duplicates are omitted. */
         private final List<Set<String>> plans = new CopyOnWriteArrayList<>();
 
         private final AtomicInteger reads = new AtomicInteger();
@@ -161,7 +164,7 @@ class NetmapTamperingTest {
     }
 
     private PublicKey addPeer() {
-        NodeKeys keys = new NodeKeys(key(), key());
+        NodePublicKeys keys = new NodePublicKeys(key(), key());
         JoinToken token = JoinToken.parseUnverified(TestCluster.issueToken(server, Role.PEER, 1));
         NodeId id = NodeId.of(RANDOM.nextLong());
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
@@ -191,7 +194,7 @@ class NetmapTamperingTest {
         };
     }
 
-    /** Asserts that tampered netmaps leave the tunnels unchanged and that the agent catches up afterward. */
+    /** Asserts that tampered netmaps leave the tunnels unchanged. The agent must also catch up afterward. */
     private void assertAgentResists(String attack, StreamInterceptor interceptor, boolean expectRejection) {
         List<Set<String>> plansBefore = List.copyOf(backend.plans);
         long rejectedBefore = rejectedCount();

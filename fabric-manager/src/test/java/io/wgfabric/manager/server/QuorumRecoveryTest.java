@@ -89,7 +89,8 @@ class QuorumRecoveryTest extends ClusterTestBase {
         assertEquals(2, latest.managerApis().size());
         String oldEpochNetmap =
                 TestPeer.signNetmap(restarted, cluster.sealingKey("m3"), latest, 1, new Revision(9_999));
-        assertOneLineFailure(CryptoException.class, "superseded epoch", () -> peer.acceptNetmap(oldEpochNetmap));
+        assertOneLineFailure(
+                CryptoException.class, "before a disaster recovery", () -> peer.acceptNetmap(oldEpochNetmap));
         assertThrows(CryptoException.class, () -> peer.restarted().acceptNetmap(oldEpochNetmap));
         AuditEntry entry = view(restarted).audit().stream()
                 .filter(candidate -> candidate.action().equals("recover-cluster"))
@@ -117,7 +118,7 @@ class QuorumRecoveryTest extends ClusterTestBase {
         assertEquals(1, view(second).stateVersion().epoch());
     }
 
-    /** Starts both managers concurrently, because neither can serve without the other. */
+    /** Starts both managers concurrently. Neither can serve requests without the other. */
     private ManagerServer startBoth() throws Exception {
         Thread starter = new Thread(() -> {
             try {
@@ -204,7 +205,10 @@ class QuorumRecoveryTest extends ClusterTestBase {
         assertEquals(1, view(recovered).nodes().size());
     }
 
-    /** A manager must be able to detect a recovery that excluded it, even if it has replicated no state yet. */
+    /**
+     * Tests that a joining manager saves the other managers' addresses first. Even without replicated state, it must be
+     * able to detect a disaster recovery that excluded it.
+     */
     @Test
     void joinPersistsManagerAddressesBeforeOpeningLog() throws Exception {
         ManagerServer first = cluster.init("m1");
@@ -237,7 +241,10 @@ class QuorumRecoveryTest extends ClusterTestBase {
         assertStartupFails("m3", "no longer a cluster member");
     }
 
-    /** A Raft voter that restarted with an empty log would lose the votes and entries that it had acknowledged. */
+    /**
+     * Tests that a manager refuses to start without its Raft log. A voter with an empty log would lose the votes and
+     * entries that it had acknowledged.
+     */
     @Test
     void managerWithMissingLogFailsToStart() throws Exception {
         ManagerServer first = cluster.init("m1");

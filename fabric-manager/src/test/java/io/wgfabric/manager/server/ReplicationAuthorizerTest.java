@@ -19,7 +19,7 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.crypto.NodeIdentity;
@@ -69,7 +69,7 @@ class ReplicationAuthorizerTest {
                             NodeId.of(manager),
                             Role.MGMT,
                             new NodeName("m" + manager),
-                            new NodeKeys(key(2 * manager), key(2 * manager + 1)),
+                            new NodePublicKeys(key(2 * manager), key(2 * manager + 1)),
                             new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
                             new ManagerEndpoints("m:7443", "m:7800")));
         }
@@ -98,7 +98,6 @@ class ReplicationAuthorizerTest {
                 .array());
     }
 
-    /** Returns a fake log that reports only the given role. */
     private static ReplicatedLog fakeLog(RaftMemberStatus.Role role) {
         RaftMemberStatus status = new RaftMemberStatus("x", role, null, 1, 0, 0, new TreeSet<>(), Set.of());
         return (ReplicatedLog) Proxy.newProxyInstance(
@@ -120,7 +119,7 @@ class ReplicationAuthorizerTest {
         assertFalse(authorizer.test(new NodeIdentity(CLUSTER, Role.PEER, id)));
     }
 
-    /** A peer can reach a manager's replication port through its tunnel, but must not be allowed to connect. */
+    /** Verifies that peers may not connect to a manager's Raft port. Their tunnels make the port reachable. */
     @Test
     void deniesPeerOverlayAddresses() throws Exception {
         joinPeer(11, null);
@@ -153,7 +152,7 @@ class ReplicationAuthorizerTest {
         submit(new InternalCommand.CreateToken(
                 token, Role.PEER, null, Duration.ofHours(1), 1, Collections.emptySortedSet(), address, false));
         NodeName name = new NodeName("p" + number);
-        NodeKeys keys = new NodeKeys(key(2 * number), key(2 * number + 1));
+        NodePublicKeys keys = new NodePublicKeys(key(2 * number), key(2 * number + 1));
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.9")), 51820, 51821);
         submit(
                 new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.9"),

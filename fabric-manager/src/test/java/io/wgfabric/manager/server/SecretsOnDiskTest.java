@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
-/** Checks that only a manager's key file contains a plaintext cluster secret, both before and after a rotation. */
+/**
+ * Checks that plaintext cluster secrets appear on disk only in a manager's key file. It checks before and after a key
+ * rotation.
+ */
 @Timeout(120)
 class SecretsOnDiskTest extends ClusterTestBase {
     private final SecretScanner scanner = new SecretScanner();
@@ -66,7 +69,7 @@ class SecretsOnDiskTest extends ClusterTestBase {
         scanner.registerCredential("operator", operator.credential());
     }
 
-    /** Returns the secrets found in each file, except for the operator's credential in the operator file. */
+    /** Scans the files on disk for leaked secrets. Ignores the expected credential in {@code operator.json}. */
     private Set<String> findSecrets() throws IOException {
         Set<String> findings = scanner.scanDirectory(root);
         assertTrue(findings.remove("m1/operator.json: operator"), findings.toString());

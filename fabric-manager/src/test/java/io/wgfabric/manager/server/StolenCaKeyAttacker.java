@@ -86,7 +86,10 @@ final class StolenCaKeyAttacker {
         return canAccessApi(tls(trustBundle), server);
     }
 
-    /** Returns whether a manager serves the netmap to the holder of a genuine certificate from the old CA. */
+    /**
+     * Returns whether a manager serves the netmap to a client with the given certificate. That is a genuine certificate
+     * from the old CA.
+     */
     boolean canAccessApi(
             ManagerServer server, PrivateKey privateKey, X509Certificate certificate, TrustBundle trustBundle) {
         return canAccessApi(tls(privateKey, certificate, trustBundle), server);

@@ -10,7 +10,10 @@ import java.awt.image.BufferedImage;
 import java.util.List;
 import java.util.Map;
 
-/** Decodes QR codes with ZXing, like the Android app. The codes are encoded by a different library. */
+/**
+ * Decodes QR codes with the ZXing library. The WireGuard Android app uses ZXing too, whereas a different library
+ * encodes the codes.
+ */
 public final class QrDecoder {
     private static final int SCALE = 4;
 

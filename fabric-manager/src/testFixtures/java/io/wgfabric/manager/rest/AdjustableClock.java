@@ -21,7 +21,7 @@ final class AdjustableClock implements InstantSource {
         offset.accumulateAndGet(duration, Duration::plus);
     }
 
-    /** Freezes the clock so that it moves only when advanced, for tests that assert exact durations. */
+    /** Freezes the clock. It then moves only when advanced, so tests can assert exact durations. */
     void freeze() {
         frozenAt = Instant.now();
     }

@@ -32,9 +32,12 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Runs managers and provides an API client for each kind of caller that {@code rights.txt} lists. */
+/**
+ * A fixture for testing REST API authorization. It runs managers and provides a client for each kind of caller in
+ * {@code rights.txt}.
+ */
 final class ApiAuthorizationFixture implements AutoCloseable {
-    /** Placeholder response for a stream that opened successfully and therefore never completes. */
+    /** A placeholder response for a successfully opened stream. The real response never completes. */
     static final TestResponse STREAM_OPENED = new TestResponse(200, "", "", "", "", false, Version.HTTP_2);
 
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -73,7 +76,9 @@ final class ApiAuthorizationFixture implements AutoCloseable {
         return admin;
     }
 
-    /** Calls an API route as each kind of caller, on a new node each time, and returns the results by kind. */
+    /**
+     * Calls an API route once as each kind of caller, and returns the results by kind. Each call targets a new node.
+     */
     Map<String, CallResult> call(String route) throws Exception {
         Map<String, CallResult> results = new LinkedHashMap<>();
         for (Map.Entry<String, TestRestClient> caller : clients.entrySet()) {
@@ -89,7 +94,9 @@ final class ApiAuthorizationFixture implements AutoCloseable {
         return results;
     }
 
-    /** Registers the manager's public key, which a rotation of the cluster's secret encryption key requires. */
+    /**
+     * Registers a public encryption key for the manager. It is needed to rotate the key that encrypts cluster secrets.
+     */
     static void registerManagerKey(TestManager manager) {
         ManagerEndpoints services = new ManagerEndpoints(
                 "127.0.0.1:1",
@@ -148,14 +155,17 @@ final class ApiAuthorizationFixture implements AutoCloseable {
         return new CallResult(rejection == null ? STREAM_OPENED : rejection);
     }
 
-    /** Returns a client with a rejected certificate: expired if the cluster's own CA issues it, otherwise foreign. */
+    /**
+     * Returns a client with an invalid certificate. The certificate is expired if {@code issuer} is in this cluster,
+     * and untrusted otherwise.
+     */
     private TestRestClient clientWithCertificateFrom(TestManager issuer, NodeId node) throws Exception {
         KeyPair keyPair = KeyPairs.generateP256();
-        NodeIdentity callerKey = new NodeIdentity(issuer.context.keyring().cluster(), Role.PEER, node);
+        NodeIdentity identity = new NodeIdentity(issuer.context.keyring().cluster(), Role.PEER, node);
         Duration age = issuer == admin ? EXPIRED_CERTIFICATE_AGE : Duration.ZERO;
         CertificateAuthority ca = issuer.context.keyring().ca();
         X509Certificate certificate = ca.issueNode(
-                keyPair.getPublic(), callerKey, issuer.clock.instant().minus(age));
+                keyPair.getPublic(), identity, issuer.clock.instant().minus(age));
         SSLContext tls = SSLContext.getInstance("TLSv1.3");
         tls.init(
                 new KeyManager[] {new FixedCertificateKeyManager(keyPair.getPrivate(), certificate)},
@@ -172,7 +182,7 @@ final class ApiAuthorizationFixture implements AutoCloseable {
         foreign.close();
     }
 
-    /** A key manager that always presents its certificate, regardless of the issuers that the server accepts. */
+    /** A TLS key manager that always presents the same certificate. It ignores the server's accepted issuers. */
     private static final class FixedCertificateKeyManager extends X509ExtendedKeyManager {
         private final PrivateKey key;
         private final X509Certificate certificate;

@@ -32,7 +32,7 @@ public final class FaultInjectingLog implements ReplicatedLog {
         overrideStatus(FaultInjectingLog::withoutLeader);
     }
 
-    /** Freezes the log's status with no leader, so that it also misses voter changes. */
+    /** Simulates a lagging Raft member. From now on, the Raft status shows no leader and never changes. */
     public void fallBehind() {
         RaftMemberStatus last = withoutLeader(delegate.status());
         overrideStatus(actual -> last);
@@ -50,7 +50,7 @@ public final class FaultInjectingLog implements ReplicatedLog {
                 actual.connected());
     }
 
-    /** Makes the log fail requests as if it had been without a leader for a long time. */
+    /** Simulates a lasting loss of Raft quorum. Requests fail until {@link #restoreQuorum} is called. */
     public void loseQuorum(String message) {
         loseLeader();
         failure = ReplicatedLogException.noQuorum(message);
@@ -73,7 +73,7 @@ public final class FaultInjectingLog implements ReplicatedLog {
         return current == null ? null : CompletableFuture.failedFuture(current);
     }
 
-    /** Notifies the replica that the log has halted. */
+    /** Simulates a fatal Raft log error by notifying the state machine. */
     public void halt(Throwable cause) {
         ReplicatedStateMachine current = replica;
         if (current == null) {

@@ -134,7 +134,7 @@ final class SampleRequests {
         return Prefix.parse("10.0.0.0/16").at(30_000 + ADDRESSES.getAndIncrement() % 30_000);
     }
 
-    /** Changes a node's state so that a request to the given API route can succeed. */
+    /** Prepares a node for a test request. Changes the node's state so that the given API route can succeed. */
     static void prepare(String route, NodeId node, TestManager manager) {
         if (manager.view().node(node).filter(Node::isActive).isEmpty()) {
             return;
@@ -198,7 +198,10 @@ final class SampleRequests {
         return path.replace("{id}", node);
     }
 
-    /** Advances the token signing key rotation until the old key can be retired, or completes it. */
+    /**
+     * Advances the rotation of the token signing key. If {@code readyToRetire} is true, it stops just before the old
+     * key is retired. Otherwise it completes the rotation.
+     */
     private static void advanceKeyRotation(boolean readyToRetire, TestManager manager) {
         if (tokenSigningKeys(manager).isStable()) {
             if (!readyToRetire) {

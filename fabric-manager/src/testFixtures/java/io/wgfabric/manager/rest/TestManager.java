@@ -16,7 +16,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
@@ -164,7 +164,10 @@ final class TestManager implements AutoCloseable {
         return trust(clock);
     }
 
-    /** Returns a trust manager that validates certificates as of this manager's start time, ignoring its clock. */
+    /**
+     * Returns a TLS trust manager that checks certificate validity at a fixed time. That is the time at which this
+     * {@code TestManager} started.
+     */
     ClusterTrustManager trustIgnoringExpiry() {
         return trust(InstantSource.fixed(startedAt));
     }
@@ -211,7 +214,7 @@ final class TestManager implements AutoCloseable {
         return internal.substring(internal.lastIndexOf(' ') + 1);
     }
 
-    /** Creates a sign-in link for the operator and returns its code. */
+    /** Creates a web UI sign-in link with the test's API credential, and returns the link's code. */
     String newSignInCode() {
         try {
             TestResponse response = operatorClient().send("POST", "/v1/sign-in/links");
@@ -251,8 +254,8 @@ final class TestManager implements AutoCloseable {
                 .join();
     }
 
-    static NodeKeys newKeys() {
-        return new NodeKeys(newKey(), newKey());
+    static NodePublicKeys newKeys() {
+        return new NodePublicKeys(newKey(), newKey());
     }
 
     static PublicKey newKey() {

@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ public abstract class ClusterTestBase {
     }
 
     @AfterEach
+    @Timeout(120)
     protected void stopCluster() {
         cluster.close();
     }

@@ -3,7 +3,10 @@ package io.wgfabric.manager.server;
 import org.junit.platform.launcher.LauncherSession;
 import org.junit.platform.launcher.LauncherSessionListener;
 
-/** Installs the native crypto provider before tests run, in the modules that have it on their class path. */
+/**
+ * Installs the native crypto provider before tests run. This applies only to modules that have the provider on their
+ * class path.
+ */
 public final class NativeCryptoTestSetup implements LauncherSessionListener {
     @Override
     public void launcherSessionOpened(LauncherSession session) {

@@ -58,7 +58,9 @@ public final class SecretScanner {
         register(name, secret.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Registers a private key as a secret to search for, by the raw scalar that all of its encodings contain. */
+    /**
+     * Adds a private key to the secrets to search for. The search uses its raw scalar, which every encoding contains.
+     */
     void registerPrivateKey(String name, byte[] pkcs8) {
         byte[] scalar = pkcs8.length == ED25519_PKCS8_BYTES
                 ? pkcs8
@@ -66,7 +68,7 @@ public final class SecretScanner {
         register(name, scalar.length > 32 ? Arrays.copyOfRange(scalar, scalar.length - 32, scalar.length) : scalar);
     }
 
-    /** Registers a cluster's private key or PSK derivation secret as a secret to search for. */
+    /** Adds a cluster secret to the values to scan for. It is a private key or a secret from which PSKs are derived. */
     void registerClusterSecret(String name, byte[] secret) {
         if (secret.length == PSK_SECRET_BYTES) {
             register(name, secret);

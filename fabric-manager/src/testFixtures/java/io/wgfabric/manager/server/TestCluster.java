@@ -45,7 +45,10 @@ public final class TestCluster implements AutoCloseable {
 
     private static final int FORK = Integer.getInteger("fabric.test.fork", 0) % FORKS;
 
-    /** Strong references to the loggers, which would otherwise be garbage-collected along with their levels. */
+    /**
+     * The third-party loggers that tests silence. Without these strong references, they would be garbage-collected and
+     * lose their log levels.
+     */
     private static final List<Logger> SILENCED_LOGGERS = List.of(
             Logger.getLogger("io.javalin"), Logger.getLogger("org.eclipse.jetty"), Logger.getLogger("org.jgroups"));
 

@@ -15,7 +15,10 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /** Selects the HTTP server of test managers. */
 public final class TestHttpServerSelector {
-    /** The HTTP server of test managers: Javalin if it is on the class path, otherwise the JDK's server. */
+    /**
+     * The default HTTP server for managers in tests. It is Javalin if that is on the class path, otherwise the JDK's
+     * server.
+     */
     public static final ManagerHttpServer DEFAULT = select();
 
     private TestHttpServerSelector() {}

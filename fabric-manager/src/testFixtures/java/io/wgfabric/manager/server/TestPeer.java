@@ -28,7 +28,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A test peer without a WireGuard interface, which joins, fetches netmaps and verifies them as an agent would. */
+/** A test peer without a WireGuard interface. It joins, fetches netmaps and verifies them as an agent would. */
 final class TestPeer {
     private final NodeStore store;
     private final VerifiedNetmapStore guard;
@@ -83,7 +83,7 @@ final class TestPeer {
         return fetchNetmap(NodeClientFactory.of(store));
     }
 
-    /** Fetches the signed netmap, retrying until a manager responds, because the test machine may be busy. */
+    /** Fetches the signed netmap from a manager. Retries, because the test machine may be busy. */
     String awaitNetmap() throws IOException {
         return withRetry(NodeClientFactory.of(store));
     }
@@ -96,7 +96,7 @@ final class TestPeer {
         return client.call("GET", "/v1/netmap", null, String.class);
     }
 
-    /** Sends a request, retrying with the same request ID until a manager responds. */
+    /** Retries a request until a manager responds. All attempts use the same request ID. */
     static <T> T withRetry(
             ControlPlaneClient client, String method, String path, @Nullable Object body, Class<T> responseType) {
         String requestId = UUID.randomUUID().toString();

@@ -41,7 +41,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
     /** Unauthenticated connections, grouped by source address. */
     private final FairConnectionLimiter<ClientConnection> unauthenticated;
 
-    /** Authenticated connections, grouped by node or operator. */
+    /** The authenticated connections, grouped by client identity. A client is a node or an API user. */
     private final FairConnectionLimiter<ClientConnection> authenticated;
 
     /** The memory held by responses that clients have not read yet, in KiB. */
@@ -56,7 +56,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         authenticated = new FairConnectionLimiter<>(limits.maxAuthenticated(), limits.maxPerPrincipal(), false);
     }
 
-    /** Returns the callback through which the handler controls a request's connection. */
+    /** Returns a handle for controlling the request's connection. */
     static RestRequest.Connection of(Request request) {
         return request.getAttribute(REQUEST_ATTRIBUTE) instanceof InFlightRequest inFlight
                 ? inFlight
@@ -93,7 +93,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         }
     }
 
-    /** Marks a client that presents a node certificate as authenticated before its first request. */
+    /** Authenticates a client by its node certificate, if any. This happens before the first request. */
     @Override
     public void handshakeSucceeded(Event event) {
         ClientConnection client = client(event.getEndPoint());
@@ -130,7 +130,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         return super.handle(request, response, callback);
     }
 
-    /** A request in flight, with its deadline and reserved response memory. */
+    /** An HTTP request in progress. Tracks its deadline and the memory reserved for its response. */
     private final class InFlightRequest implements RestRequest.Connection {
         private final ClientConnection client;
         private final Scheduler.Task deadline;
@@ -177,7 +177,10 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         private final EndPoint endPoint;
         private final String address;
 
-        /** The party that this connection counts against: its source address, or its authenticated node or operator. */
+        /**
+         * The client key for the connection limit. It is the client's IP address or, after authentication, the client's
+         * ID.
+         */
         private String owner;
 
         private boolean isAuthenticated;

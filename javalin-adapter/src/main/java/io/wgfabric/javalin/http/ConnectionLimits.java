@@ -32,7 +32,7 @@ public record ConnectionLimits(
         int maxAuthenticated,
         int maxPerPrincipal,
         int bodyKib) {
-    /** The divisor that restricts one source to a quarter of a global limit. */
+    /** The ratio of a global limit to the corresponding limit for one client address. */
     public static final int SOURCE_SHARE_DIVISOR = 4;
 
     private static final int HEAP_KIB =
@@ -41,7 +41,10 @@ public record ConnectionLimits(
     /** The approximate memory use of a TLS and HTTP/1.1 connection that has sent a request, in KiB. */
     private static final int CONNECTION_KIB = 100;
 
-    /** The maximum memory for responses that clients have not read yet, in KiB: a quarter of the heap. */
+    /**
+     * The memory limit for buffered responses, in KiB. Responses that clients have not read yet may use a quarter of
+     * the heap.
+     */
     static final int MAX_UNREAD_KIB = HEAP_KIB / 4;
 
     public static final ConnectionLimits DEFAULT = new ConnectionLimits(

@@ -27,9 +27,9 @@ import org.eclipse.jetty.util.Promise;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dispatches requests under a path prefix to a {@link RequestHandler} once their bodies have arrived, and all others to
- * Javalin. Unlike Javalin's own routes, it never blocks a thread on a slow client. A request whose body takes too long
- * is rejected even if data keeps trickling in.
+ * Dispatches HTTP requests under a path prefix to a {@link RequestHandler}. All other requests go to Javalin. Unlike
+ * Javalin's own routes, it receives the whole body first and never blocks a thread on a slow client. A request whose
+ * body takes too long is rejected even if data keeps trickling in.
  */
 final class JettyHandler extends Handler.Wrapper {
     private final String prefix;
@@ -103,7 +103,7 @@ final class JettyHandler extends Handler.Wrapper {
                 });
     }
 
-    /** Dispatches a request on the thread pool, because its body arrived on a thread shared by many connections. */
+    /** Dispatches a request on the thread pool. The thread that read the body is shared by many connections. */
     private void dispatchOnPool(JettyExchange exchange, byte[] body) {
         try {
             getServer().getThreadPool().execute(() -> dispatch(exchange, body));

@@ -16,7 +16,7 @@ final class PerIpQuota {
         this.perSourceLimit = perSourceLimit;
     }
 
-    /** Reserves an amount for a source address, or returns false if that would exceed a limit. */
+    /** Charges an amount to the quota of a source IP address. Returns false instead if that would exceed a limit. */
     synchronized boolean tryAcquire(String address, int amount) {
         String source = ClientIpNormalizer.normalize(address);
         int sourceUsage = counts.getOrDefault(source, 0);

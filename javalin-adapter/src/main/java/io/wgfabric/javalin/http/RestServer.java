@@ -29,7 +29,7 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /** The HTTP server of a standalone manager. It supports only TLS 1.3, and negotiates HTTP/2 or HTTP/1.1 with ALPN. */
 public final class RestServer implements AutoCloseable {
-    /** Starts this HTTP server on the address and port in a manager's settings. */
+    /** The default factory for a manager's HTTP server. It uses the default connection limits. */
     public static final ManagerHttpServer FRONTEND = frontend(ConnectionLimits.DEFAULT);
 
     private static final int MAX_THREADS = 64;
@@ -46,7 +46,7 @@ public final class RestServer implements AutoCloseable {
         this.service = service;
     }
 
-    /** Returns a starter for this HTTP server that enforces the given connection limits. */
+    /** Returns a factory that starts this HTTP server with the given connection limits. */
     public static ManagerHttpServer frontend(ConnectionLimits limits) {
         return new ManagerHttpServer() {
             @Override

@@ -18,10 +18,13 @@ final class ThrottlingConnector extends ServerConnector {
     /** The accept backlog. With the Java default of 50, further clients would wait for a TCP retransmission. */
     private static final int ACCEPT_QUEUE_SIZE = 4_096;
 
-    /** The number of busy threads at which accepting pauses. */
+    /** The number of busy request threads at which the server delays accepting new connections. */
     private static final int BUSY_THREAD_THRESHOLD = 4 * Runtime.getRuntime().availableProcessors();
 
-    /** The maximum delay before accepting a client, because busy threads may be waiting on I/O and not on CPU. */
+    /**
+     * The longest time for which a new connection is held back while the server's threads are busy. It is bounded
+     * because they may be waiting for I/O, not for CPU.
+     */
     static final Duration MAX_ACCEPT_DELAY = Duration.ofMillis(10);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class ThrottlingConnectorTest {
-    /** The number of test clients, which exceeds both Java's default backlog and what the connector accepts. */
+    /** The number of test clients. It exceeds both Java's default backlog and what the connector accepts. */
     private static final int CLIENTS = 200;
 
     private static final int THREADS = 8 * Runtime.getRuntime().availableProcessors();

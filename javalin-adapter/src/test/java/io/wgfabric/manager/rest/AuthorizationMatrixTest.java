@@ -21,7 +21,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
-/** Checks which callers may use each route in the OpenAPI document against the matrix in {@code rights.txt}. */
+/**
+ * Tests which callers may use each API route. Covers every route in the OpenAPI document; {@code rights.txt} holds the
+ * expected results.
+ */
 class AuthorizationMatrixTest {
     private static final List<String> TABLE = SampleRequests.resourceLines("rights.txt");
     private static final List<String> CALLER_KINDS =
@@ -42,7 +45,7 @@ class AuthorizationMatrixTest {
         callers.close();
     }
 
-    /** Returns a line of the permission matrix without its trailing note on privilege escalation. */
+    /** Strips the trailing note from a line of the permission matrix. Such notes concern privilege escalation. */
     private static String cells(String line) {
         return line.split("\\|", 2)[0];
     }
@@ -76,7 +79,10 @@ class AuthorizationMatrixTest {
                 "rights.txt has rows for routes that do not exist");
     }
 
-    /** Each write route must state what a caller can gain, as a manager join token could make an operator admin. */
+    /**
+     * Tests that every write endpoint documents the privileges that a caller could gain. A join token for a manager is
+     * one example.
+     */
     @Test
     void everyWriteRouteDocumentsPrivilegeEscalation() {
         for (String line : TABLE.subList(1, TABLE.size())) {

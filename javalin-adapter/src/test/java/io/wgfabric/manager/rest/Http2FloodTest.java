@@ -31,7 +31,7 @@ class Http2FloodTest {
         manager.close();
     }
 
-    /** Sends the preamble, then the frames of each iteration, and asserts that the manager disconnects. */
+    /** Asserts that the manager closes a connection flooded with HTTP/2 frames. The preamble is sent first. */
     private static void assertConnectionClosed(byte[] preamble, IntFunction<byte[]> frames) throws Exception {
         try (RawSocketClient client = RawSocketClient.http2(manager, EMPTY)) {
             client.write(preamble);

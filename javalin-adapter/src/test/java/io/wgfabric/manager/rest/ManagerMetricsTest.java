@@ -18,13 +18,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/** Checks that managers export every metric that the alerts and dashboard use, and that runbook links resolve. */
+/**
+ * Tests that managers export every metric used by the alerts and the dashboard. Also checks that runbook links resolve.
+ */
 class ManagerMetricsTest {
     static final Path DEPLOY = Path.of("..", "deploy");
     private static final Pattern METRIC_NAME = Pattern.compile("\\b(?:fabric|jvm|process)_[a-z_]+\\b");
     private static final Pattern RUNBOOK_LINK = Pattern.compile("runbook: 'docs/RUNBOOK\\.md#([a-z-]+)'");
 
-    /** Scrapes the metrics after a successful and a failed request, so that the per-request series exist. */
+    /** Scrapes the manager's metrics. First sends a successful and a failed request to create their series. */
     static String scrape(TestManager manager) throws Exception {
         TestRestClient operator = manager.operatorClient();
         assertStatus(200, operator.send("GET", "/v1/status"));

@@ -130,7 +130,10 @@ class NetmapStreamResourceTest {
         }
     }
 
-    /** Returns the query string that resumes a node's netmap stream from the version received on joining. */
+    /**
+     * Returns the query string that resumes a node's netmap stream. The stream continues from the netmap in the join
+     * response.
+     */
     private String resumeQuery(TestManager.JoinedNode node) {
         VerifiedNetmap verified = manager.netmapVerifier()
                 .verify(Objects.requireNonNull(node.joinResponse().signedNetmap()), 1);
@@ -202,7 +205,10 @@ class NetmapStreamResourceTest {
         }
     }
 
-    /** When all managers restart together, sending a full netmap to every reconnecting node would overload them. */
+    /**
+     * Verifies that a newly started manager can send netmap deltas. Sending every node a full netmap would overload the
+     * manager.
+     */
     @Test
     void deltasAreAvailableFromStartupVersion() {
         StateVersion version = manager.view().stateVersion();
@@ -295,7 +301,7 @@ class NetmapStreamResourceTest {
         }
     }
 
-    /** One node must not be able to use up all of a manager's netmap streams. */
+    /** Tests the per-node limit on netmap streams. One node must not be able to exhaust a manager's streams. */
     @Test
     void evictsOldestStreamAtPerNodeLimit() throws Exception {
         TestRestClient client = manager.clientFor(manager.join("greedy"));

@@ -57,7 +57,6 @@ class PromtoolTest extends ClusterTestBase {
         promtool(metricsFile, "check", "metrics");
     }
 
-    /** A WireGuard backend without interfaces, as before the first netmap. */
     private static final class EmptyBackend implements WireGuardBackend {
         @Override
         public ObservedWireGuardState read() {

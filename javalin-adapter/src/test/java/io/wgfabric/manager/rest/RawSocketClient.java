@@ -134,7 +134,7 @@ final class RawSocketClient implements AutoCloseable {
         return socket.getInputStream().read();
     }
 
-    /** Returns whether the connection is still open, waiting up to the given time for data and discarding it. */
+    /** Returns whether the connection is still open. Waits up to {@code millis} for data, which is discarded. */
     boolean isOpen(int millis) throws IOException {
         raw.setSoTimeout(millis);
         try {

@@ -61,7 +61,10 @@ class RequestCredentialLeakTest {
         }
     }
 
-    /** Sends the secret in each position of a route's request and returns the responses by position. */
+    /**
+     * Sends requests that each carry the secret in a different place. Covers the path, query and so on. Returns the
+     * responses.
+     */
     private Map<String, TestResponse> sendWithSecret(
             TestManager manager, TestRestClient admin, OpenApiValidator openApi, String route) throws Exception {
         Map<String, TestResponse> responses = new LinkedHashMap<>();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class RequestFuzzTest {
     private static final int REQUESTS = Integer.getInteger("fuzz.requests", 1_000);
 
-    /** The number of requests after which the test starts a new manager, as accepted requests use up resources. */
+    /** The number of requests to send before starting a new manager. Accepted requests use up resources. */
     private static final int REQUESTS_PER_MANAGER = 1_000;
 
     private static final List<String> PARAMETER_VALUES = List.of(
@@ -137,7 +137,7 @@ class RequestFuzzTest {
         return new FuzzedRequest(client, method, String.join("", parts), body);
     }
 
-    /** Asserts that the cluster state is unchanged, except for the records of rejected requests. */
+    /** Asserts that the cluster state is unchanged. Audit records of rejected requests are ignored. */
     private static void assertUnchanged(FabricView before, FabricView after, String description) {
         assertEquals(List.copyOf(before.nodes()), List.copyOf(after.nodes()), description);
         assertEquals(List.copyOf(before.tokens()), List.copyOf(after.tokens()), description);

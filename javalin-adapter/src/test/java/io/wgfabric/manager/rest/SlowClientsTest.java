@@ -31,10 +31,12 @@ class SlowClientsTest {
     private static final int CLIENTS_PER_KIND = 20;
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    /** Half the idle timeout of an authenticated connection. */
+    /** A wait that is too short for an authenticated connection to time out. It is half the idle timeout. */
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(15);
 
-    /** The maximum number of connections per authenticated client in {@link #smallLimits}. */
+    /**
+     * The per-client connection limit in the tests that use {@link #smallLimits}. It applies to authenticated clients.
+     */
     private static final int MAX_PER_MEMBER = 3;
 
     private static final ConnectionLimits LIMITS = new ConnectionLimits(
@@ -66,7 +68,7 @@ class SlowClientsTest {
         manager.close();
     }
 
-    /** An action that a slow client repeats until it fails because the connection was closed. */
+    /** An I/O operation that a slow client repeats. It fails once the connection is closed. */
     private interface ClientAction {
         void run() throws IOException;
     }
@@ -239,7 +241,7 @@ class SlowClientsTest {
         return waiting;
     }
 
-    /** Returns low connection limits that allow each source address the given number of concurrent uploads. */
+    /** Returns low connection limits for a test. Each source address may upload {@code bodies} bodies at once. */
     private static ConnectionLimits smallLimits(int maxUnauthenticated, int bodies) {
         Duration longTimeout = Duration.ofMinutes(5);
         int kib = RestService.MAX_BODY_BYTES / 1024 + 1;
@@ -280,7 +282,10 @@ class SlowClientsTest {
         }
     }
 
-    /** A client that opens the maximum number of connections must not lock out others, even at the same address. */
+    /**
+     * Verifies that one client cannot lock out others by using up all connections. This holds even for clients at the
+     * same address.
+     */
     @Test
     void evictsOldestUnauthenticatedConnectionAtLimit() throws Exception {
         int limit = 3;
@@ -328,7 +333,10 @@ class SlowClientsTest {
         }
     }
 
-    /** One source must not be able to exhaust a manager's memory with occasional unauthenticated requests. */
+    /**
+     * Tests that a manager closes unauthenticated connections soon after responding. Otherwise, one client could
+     * exhaust the manager's memory with occasional requests.
+     */
     @Test
     void closesUnauthenticatedConnectionSoonAfterResponse() throws Exception {
         try (TestManager limited = TestManager.start()) {

@@ -29,10 +29,10 @@ class TlsScanTest {
     /** Matches a row in the documented table of {@code testssl.sh} findings that are accepted as harmless. */
     private static final Pattern ACCEPTED_FINDING_ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\| \\S.*\\|$");
 
-    /** The ID of the finding that {@code testssl.sh} reports about its own installation on some machines. */
+    /** The ID of a {@code testssl.sh} warning about the tool's own installation. It does not concern the server. */
     private static final String SCANNER_FINDING = "engine_problem";
 
-    /** Maximum number of scans. A scan is repeated if any of its connections failed, because it is then incomplete. */
+    /** The maximum number of TLS scan attempts. A scan is repeated if any of its connections failed. */
     private static final int MAX_SCANS = 3;
 
     private record Finding(String id, String severity, String finding) {

@@ -13,7 +13,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
@@ -42,7 +42,7 @@ class NativeCryptoInstallerTest {
 
     private static final ClusterId CLUSTER = ClusterId.of(7);
 
-    /** A node count at which a full netmap exceeds the maximum message size that the native provider can sign. */
+    /** The number of nodes in the test netmap. It makes the netmap too large for the native crypto provider to sign. */
     private static final int NODE_COUNT = 4_000;
 
     @BeforeEach
@@ -106,7 +106,7 @@ class NativeCryptoInstallerTest {
                 new NodeName("peer-" + number),
                 Role.PEER,
                 List.of(Address.parse("100.64." + number / 250 + "." + (1 + number % 250))),
-                new NodeKeys(key(2 * number), key(2 * number + 1)),
+                new NodePublicKeys(key(2 * number), key(2 * number + 1)),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.17")), 51820, 51821),
                 Instant.EPOCH,
                 null,

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Floods managers with unauthenticated connections, and reopens those that the managers close. */
 final class AnonymousConnectionFlood implements AutoCloseable {
-    /** The interval between health checks, which keeps a connection just short of an idle timeout. */
+    /** The interval between requests on each connection. It is just below the manager's idle timeout. */
     private static final Duration REQUEST_INTERVAL = Duration.ofSeconds(24);
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(20);
@@ -51,7 +51,10 @@ final class AnonymousConnectionFlood implements AutoCloseable {
 
     final LongAdder connectFailures = new LongAdder();
 
-    /** Starts {@code count} clients, spread evenly over the managers and over source addresses from 127.0.0.1 up. */
+    /**
+     * Starts {@code count} anonymous clients. They are spread evenly over the managers and over source addresses from
+     * 127.0.0.1 up.
+     */
     AnonymousConnectionFlood(int count, int sourceAddresses, List<String> managers) {
         for (int i = 1; i <= sourceAddresses; i++) {
             httpClients.add(new SharedHttp2Client("127.0.0." + i));

@@ -6,7 +6,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -77,7 +77,7 @@ final class DosAttack implements AutoCloseable {
             String name = "eve-" + directory.getFileName();
             managers.manager().runCli("operator", "create", name, "--role", "operator", "--out", operatorFile);
         }
-        List<String> arguments = ExternalCommands.args(
+        List<String> arguments = ExternalCommandRunner.args(
                 config.anonymousClients(),
                 config.sourceAddresses(),
                 config.maliciousPeer() ? tokenFile : NO_FILE,

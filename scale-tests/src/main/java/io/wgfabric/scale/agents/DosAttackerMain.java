@@ -19,8 +19,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Attacks managers with anonymous connections, a malicious peer and a malicious operator. Prints one
- * {@link DosAttack.AttackStats} per second and exits when standard input is closed.
+ * Runs a denial-of-service attack on the managers. It attacks as anonymous clients, as a peer and with an API
+ * credential. Prints one {@link DosAttack.AttackStats} per second and exits when standard input is closed.
  *
  * <p>Arguments: {@code CLIENTS ADDRESSES TOKEN-FILE OPERATOR-FILE MANAGER…}. Pass {@code -} for a file to disable that
  * attacker.
@@ -65,7 +65,7 @@ public final class DosAttackerMain {
         }
     }
 
-    /** Acts as a malicious peer that floods requests, opens unlimited netmap streams and changes its endpoints. */
+    /** Attacks the managers as a malicious peer. It floods them with requests, netmap streams and endpoint changes. */
     private void attackAsPeer(SimulatedNodeCredentials peer, List<String> managers) {
         ControlPlaneClient client = new ControlPlaneClient(peer.tls(), managers, null);
         String nodePath = "/v1/nodes/" + peer.node().id();
@@ -79,7 +79,10 @@ public final class DosAttackerMain {
         }
     }
 
-    /** Attempts privilege escalation and floods the audit log to evict other callers' entries. */
+    /**
+     * Attacks the managers as a malicious operator. It attempts privilege escalation, and floods the audit log to evict
+     * other callers' entries.
+     */
     private void attackAsOperator(ControlPlaneClient operator) {
         while (!Thread.currentThread().isInterrupted()) {
             attempt(() -> operator.call("POST", "/v1/tokens", Map.of("role", "mgmt", "ttlSeconds", 600), Void.class));

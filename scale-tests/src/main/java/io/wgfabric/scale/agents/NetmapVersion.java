@@ -20,7 +20,7 @@ public record NetmapVersion(long epoch, long revision, String signer) {
     private static final String EPOCH_FIELD = "\"epoch\":";
     private static final String REVISION_FIELD = "\"revision\":";
 
-    /** The number of leading Base64 characters of a netmap that hold its epoch and revision; a multiple of four. */
+    /** The length of the Base64 prefix that contains a netmap's version. Must be a multiple of four. */
     private static final int PREFIX_LENGTH = 400;
 
     static NetmapVersion of(SignedNetmap signed) {
@@ -37,12 +37,12 @@ public record NetmapVersion(long epoch, long revision, String signer) {
         return version;
     }
 
-    /** Returns the JSON of the base netmap, without its deltas. */
+    /** Returns the JSON payload of a signed full netmap. Later deltas are not applied. */
     static String payload(SignedNetmap signed) {
         return new String(Base64.getUrlDecoder().decode(signed.base().split("\\.", -1)[1]), StandardCharsets.UTF_8);
     }
 
-    /** Returns the version after applying a netmap delta, given as a raw line of the update stream. */
+    /** Returns the netmap version that results from a delta. {@code delta} is a raw line of the update stream. */
     NetmapVersion afterDelta(String delta) {
         String payload = SignedNetmapDelta.parse(delta).payload();
         return new NetmapVersion(parseLongField(payload, EPOCH_FIELD), parseLongField(payload, REVISION_FIELD), signer);
@@ -55,7 +55,7 @@ public record NetmapVersion(long epoch, long revision, String signer) {
             end++;
         }
         if (start < field.length() || end == start) {
-            throw new CryptoException("netmap has no epoch or revision");
+            throw new CryptoException("cannot read the netmap's version: JSON field 'epoch' or 'revision' is missing");
         }
         return Long.parseLong(json, start, end, 10);
     }
@@ -70,7 +70,10 @@ public record NetmapVersion(long epoch, long revision, String signer) {
         return epoch == 0 ? "" : "?epoch=" + epoch + "&revision=" + revision + signerParameter;
     }
 
-    /** Returns a copy that names no signing key, which makes the manager send a full netmap instead of a delta. */
+    /**
+     * Returns a copy without the signing key ID. A manager answers such a version with a full netmap instead of a
+     * delta.
+     */
     NetmapVersion withoutSigner() {
         return new NetmapVersion(epoch, revision, "");
     }

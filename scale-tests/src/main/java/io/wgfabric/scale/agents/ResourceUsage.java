@@ -36,7 +36,7 @@ public record ResourceUsage(Duration cpuTime, long residentKib) {
         return usages;
     }
 
-    /** Returns the live heap size of a JVM by writing a class histogram, which triggers a garbage collection. */
+    /** Returns the live heap size of a JVM. Writes a class histogram, which triggers a garbage collection. */
     public static long liveHeapKib(ProcessHandle process, Path histogramFile) throws IOException {
         Files.createDirectories(histogramFile.toAbsolutePath().getParent());
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();

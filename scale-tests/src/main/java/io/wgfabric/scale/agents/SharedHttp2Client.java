@@ -43,7 +43,7 @@ final class SharedHttp2Client implements AutoCloseable {
         }
     }
 
-    /** Suppresses Jetty's warning about disabled hostname verification, which cluster members do not use. */
+    /** Suppresses Jetty's warning about disabled hostname verification. Cluster members do not verify hostnames. */
     private static final class NoHostnameCheckSslContextFactory extends SslContextFactory.Client {
         @Override
         protected void checkConfiguration() {}
@@ -78,7 +78,7 @@ final class SharedHttp2Client implements AutoCloseable {
         return timedConnection;
     }
 
-    /** Closes a connection immediately, because a graceful shutdown would wait for streams that never end. */
+    /** Closes a connection immediately. A graceful shutdown would wait for streams that never end. */
     static void close(Session session) {
         ((HTTP2Session) session).getEndPoint().close();
     }

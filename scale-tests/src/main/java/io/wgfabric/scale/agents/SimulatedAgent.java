@@ -66,7 +66,10 @@ final class SimulatedAgent {
     private volatile @Nullable Runnable firstMessageCallback;
     private volatile boolean closed;
 
-    /** The text to look for in netmap updates; null once received. This and the fields below are guarded by this. */
+    /**
+     * The text that this agent expects in an upcoming netmap update. Null once seen. This field and those below are
+     * guarded by {@code this}.
+     */
     private @Nullable String expectedText;
 
     private @Nullable Long receivedAtNanos;
@@ -108,7 +111,7 @@ final class SimulatedAgent {
                 this::checkTimeout, period, TIMEOUT_CHECK_MILLIS, TimeUnit.MILLISECONDS));
     }
 
-    /** Starts watching for a netmap update whose JSON contains {@code text}, discarding any earlier match. */
+    /** Starts watching for a netmap update that contains {@code text} in its JSON. Discards any earlier match. */
     synchronized void expect(String text) {
         expectedText = text;
         receivedAtNanos = null;
@@ -130,7 +133,7 @@ final class SimulatedAgent {
                 httpClient.connect(next.manager, sslContextFactory, timeout).whenComplete(next::onConnected);
     }
 
-    /** Reconnects after a disconnect or failed attempt, and backs off once every manager has been tried. */
+    /** Reconnects after a connection is lost or fails to open. Backs off once every manager has been tried. */
     private synchronized void onDisconnected(WatchConnection source, boolean timedOut) {
         if (connection != source) {
             return;
@@ -218,7 +221,7 @@ final class SimulatedAgent {
         }
     }
 
-    /** A connection to one manager and the netmap update stream on that connection. */
+    /** A connection to one manager that streams netmap updates. */
     private final class WatchConnection implements Stream.Listener {
         private final String manager;
         private final ByteArrayOutputStream lineBuffer = new ByteArrayOutputStream(512);

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Runs the simulated agents of a load test: joins them, submits changes and measures propagation latency. */
+/** Runs the simulated agents of a load test. It joins them, submits changes and measures propagation latency. */
 final class SimulatedAgentFleet implements AutoCloseable {
     /** Only one in this many agents verifies netmap signatures. */
     private static final int VERIFY_ONE_IN = 50;
@@ -58,7 +58,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
         return List.copyOf(agents);
     }
 
-    /** Joins and starts {@code count} agents, and returns the time until the last one had joined. */
+    /** Adds {@code count} running agents to the cluster. Returns the time that all joins took. */
     Duration join(int count, String token, int concurrency, Duration timeout) throws InterruptedException {
         ExecutorService executor = Executors.newFixedThreadPool(concurrency, SimulatedAgentFleet::newDaemonThread);
         CountDownLatch firstMessages = new CountDownLatch(count);
@@ -77,8 +77,8 @@ final class SimulatedAgentFleet implements AutoCloseable {
         }
         Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
         if (!firstMessages.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-            throw new IllegalStateException(
-                    "timed out: " + firstMessages.getCount() + " agents received no watch message");
+            throw new IllegalStateException("timed out waiting for " + firstMessages.getCount()
+                    + " agents to receive their first netmap update");
         }
         return elapsed;
     }
@@ -107,7 +107,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
     }
 
     /**
-     * Changes one agent's endpoints and makes all agents expect the resulting netmap update. Each call uses the next
+     * Changes the endpoints of one agent. All agents then expect the resulting netmap update. Each call uses the next
      * agent, because endpoint changes are rate-limited.
      *
      * @return the {@link System#nanoTime} just before the first request
@@ -141,7 +141,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
         }
     }
 
-    /** Records how long the last endpoint change took to reach each agent, and returns how many agents missed it. */
+    /** Measures how long the last endpoint change took to reach each agent. Returns how many agents missed it. */
     long awaitPropagation(LatencySeries series, long sinceNanos, Duration timeout) {
         List<SimulatedAgent> allAgents = agents();
         var unused = await(timeout, () -> allAgents.stream().allMatch(agent -> agent.receivedAtNanos() != null));

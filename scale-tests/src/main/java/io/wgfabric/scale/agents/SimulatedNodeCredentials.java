@@ -10,7 +10,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
@@ -37,7 +37,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated node that has joined the cluster like a real agent, but keeps its credentials in memory.
+ * The in-memory credentials of a simulated node. The node has joined the cluster like a real agent.
  *
  * @param verifiedNetmap null unless the node verifies signatures; thousands of copies would exhaust the heap
  */
@@ -51,7 +51,7 @@ public record SimulatedNodeCredentials(
     private static final InstantSource CLOCK = InstantSource.system();
     private static final int MAX_ATTEMPTS = 20;
 
-    /** The delay between join attempts, which fail when too many come from one source address at once. */
+    /** The delay between join attempts. Managers reject too many simultaneous joins from one source address. */
     private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Joins a new node, trying the managers in order. Throws {@link ControlPlaneException} if it is not admitted. */
@@ -63,7 +63,7 @@ public record SimulatedNodeCredentials(
         KeyPair keys = KeyPairs.generateP256();
         RequestId requestId = new RequestId(UUID.randomUUID().toString());
         NodeName nodeName = new NodeName(name);
-        NodeKeys nodeKeys = new NodeKeys(randomPublicKey(), randomPublicKey());
+        NodePublicKeys nodeKeys = new NodePublicKeys(randomPublicKey(), randomPublicKey());
         Bytes csr = Certificates.createCsr(keys);
         JoinResponse response = joinWithRetry(
                 client, new JoinRequest(requestId, tokenText, Role.PEER, nodeName, nodeKeys, endpoints, null, csr));
@@ -105,7 +105,10 @@ public record SimulatedNodeCredentials(
         return PrivateKey.generate(RANDOM).publicKey();
     }
 
-    /** Returns endpoints for the node with the given index, with an address in the benchmarking range (RFC 2544). */
+    /**
+     * Returns fake WireGuard endpoints for a simulated node. The index selects an address in the benchmarking range
+     * (RFC 2544).
+     */
     public static NodeEndpoints endpoints(int index, int port) {
         Address address = Address.parse("198." + (18 + index / 65_536) + "." + index / 256 % 256 + "." + index % 256);
         return new NodeEndpoints(List.of(address), port, port + 1);

@@ -9,7 +9,7 @@ import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.IOException;
 import java.net.NetworkInterface;
@@ -35,24 +35,30 @@ public final class AgentCpuBenchmark {
     private static final int[] CLUSTER_SIZES = {10, 100, 1_000};
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    /** The number of joins or policy updates per round, enough to span one period between full reconcile passes. */
+    /**
+     * The number of joins or policy updates per benchmark round. It is chosen so that a round includes one full
+     * reconciliation.
+     */
     private static final int CHANGES_PER_ROUND = 10;
 
     private static final Duration CHANGE_INTERVAL = Duration.ofMillis(500);
 
-    /** The time for the agent to give up on direct and relayed sessions, which simulated members never answer. */
+    /** How long the agent takes to stop attempting handshakes with the simulated nodes, which never answer. */
     private static final Duration SETTLE_TIME = Duration.ofSeconds(25);
 
     private static final String INTERFACE = "wgf0";
     private static final String WIREGUARD = "wireguard-go";
 
-    /** The agent's advertised address, without which it would assume a NAT and start handshakes with all members. */
+    /** The address that the agent advertises. Without it, the agent would assume a NAT and contact every node. */
     private static final String AGENT_ADDRESS = "198.19.255.254";
 
-    /** Whether to measure policy updates that affect every peer instead of joins ({@code -Dbench.policies=true}). */
+    /**
+     * Whether to benchmark access policy updates instead of joins. Each update affects every peer. Enable it with
+     * {@code -Dbench.policies=true}.
+     */
     private static final boolean MEASURE_POLICY_UPDATES = Boolean.getBoolean("bench.policies");
 
-    /** A script that mounts a private /etc/hosts and socket directory for the agent, then execs its arguments. */
+    /** A wrapper script that gives the agent a private /etc/hosts and socket directory. It execs its arguments. */
     private static final String PRIVATE_MOUNTS_SCRIPT =
             "mount -t tmpfs tmpfs /run; cp /etc/hosts /run; mount --bind /run/hosts /etc/hosts; exec \"$@\"";
 
@@ -64,7 +70,10 @@ public final class AgentCpuBenchmark {
     private int members;
     private int policyCount;
 
-    /** The resource usage at one mesh size: CPU milliseconds per change, and idle usage as a percentage of one core. */
+    /**
+     * An agent's resource usage at one mesh size. CPU time is in milliseconds per change, and idle usage is a
+     * percentage of one core.
+     */
     record CpuSample(
             int members, double agentMillis, double wireGuardMillis, double agentIdlePercent, double residentMib) {}
 
@@ -84,7 +93,7 @@ public final class AgentCpuBenchmark {
         if (!Boolean.getBoolean("bench.alone")) {
             System.exit(runInNetworkNamespace());
         }
-        ExternalCommands.runChecked("ip", "link", "set", "lo", "up");
+        ExternalCommandRunner.runChecked("ip", "link", "set", "lo", "up");
         try (BenchmarkRun run = BenchmarkRun.begin("following")) {
             List<String> jvmOptions =
                     List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError");
@@ -98,7 +107,7 @@ public final class AgentCpuBenchmark {
 
     /** Reruns this program in a temporary network namespace and returns its exit status. */
     private static int runInNetworkNamespace() throws IOException, InterruptedException {
-        if (!ExternalCommands.isInstalled("unshare") || !ExternalCommands.isInstalled(WIREGUARD)) {
+        if (!ExternalCommandRunner.isInstalled("unshare") || !ExternalCommandRunner.isInstalled(WIREGUARD)) {
             throw new TestClusterException("this benchmark requires 'unshare' and '" + WIREGUARD + "'");
         }
         List<String> options = new ArrayList<>(List.of("-Dbench.alone=true"));
@@ -113,10 +122,11 @@ public final class AgentCpuBenchmark {
 
     private void measure(BenchmarkRun run) throws Exception {
         Path data = run.workDirectory().resolve("peer");
-        List<String> command = ExternalCommands.args(
+        List<String> command = ExternalCommandRunner.args(
                 List.of(launcher(), "peer", "join", "--token", token, "--name", "follower"),
                 List.of("--data", data, "--interface", INTERFACE, "--advertise", AGENT_ADDRESS));
-        Process agent = ExternalCommands.start(Map.of(), run.workDirectory().resolve("peer.log"), command);
+        Process agent =
+                ExternalCommandRunner.start(Map.of(), run.workDirectory().resolve("peer.log"), command);
         try {
             Await.until("the agent to create its interface", TIMEOUT, AgentCpuBenchmark::hasInterface);
             List<CpuSample> samples = new ArrayList<>();
@@ -141,7 +151,7 @@ public final class AgentCpuBenchmark {
             run.report(table, new BenchmarkResult(run.describeMachine(), samples));
         } finally {
             agent.destroyForcibly();
-            var unused = ExternalCommands.run("ip", "link", "del", "dev", INTERFACE);
+            var unused = ExternalCommandRunner.run("ip", "link", "del", "dev", INTERFACE);
         }
     }
 

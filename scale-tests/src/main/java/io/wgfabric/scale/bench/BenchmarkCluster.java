@@ -11,8 +11,8 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.DebianPackages;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.DebianPackageInstaller;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,7 +26,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A cluster of one system under test: the fabric's Raft log, jgroups-raft or etcd. Members use mutual TLS. */
+/** A cluster of the system being benchmarked: this project's Raft log, jgroups-raft or etcd. Members use mutual TLS. */
 final class BenchmarkCluster implements AutoCloseable {
     static final int DEFAULT_SIZE = 3;
 
@@ -65,7 +65,7 @@ final class BenchmarkCluster implements AutoCloseable {
         return FabricCluster.of(DEFAULT_SIZE, 0).withEngine(FabricCluster.Engine.PROCESS);
     }
 
-    /** Starts a cluster whose members run {@code mainClass} and serve clients with a {@link BenchmarkRpcServer}. */
+    /** Starts a cluster whose members run {@code mainClass}. Each serves clients with a {@link BenchmarkRpcServer}. */
     static BenchmarkCluster start(BenchmarkRun run, FabricCluster.Builder builder, Class<?> mainClass)
             throws IOException {
         BenchmarkCluster members = new BenchmarkCluster(run, builder, false, (index, dataDirectory, addresses, ca) -> {
@@ -92,7 +92,7 @@ final class BenchmarkCluster implements AutoCloseable {
 
     /** Starts an etcd cluster with default settings and plaintext client connections. */
     static BenchmarkCluster startEtcd(BenchmarkRun run, FabricCluster.Builder builder) throws IOException {
-        DebianPackages.ensureInstalled(Map.of(ETCD, "etcd-server"), line -> BenchmarkRun.print("%s", line));
+        DebianPackageInstaller.ensureInstalled(Map.of(ETCD, "etcd-server"), line -> BenchmarkRun.print("%s", line));
         return new BenchmarkCluster(run, builder, true, (index, dataDirectory, addresses, ca) -> {
             String name = BenchmarkMemberConfig.id(index);
             String clientUrl = "http://" + addresses.get(index) + ":" + CLIENT_PORT;
@@ -119,7 +119,11 @@ final class BenchmarkCluster implements AutoCloseable {
     }
 
     static String etcdVersion() {
-        return ExternalCommands.run(ETCD, "--version").out().lines().findFirst().orElse(ETCD);
+        return ExternalCommandRunner.run(ETCD, "--version")
+                .out()
+                .lines()
+                .findFirst()
+                .orElse(ETCD);
     }
 
     /**

@@ -17,7 +17,7 @@ import java.util.logging.Logger;
 
 /** One run of a benchmark: its working directory under {@code target}, its console output and its result files. */
 final class BenchmarkRun implements AutoCloseable {
-    /** A strong reference to the gRPC logger, which would otherwise be garbage-collected and lose its level. */
+    /** A strong reference to the gRPC logger. Without it, garbage collection would reset the log level. */
     private static final Logger GRPC_LOGGER = Logger.getLogger("io.grpc");
 
     private final String name;
@@ -72,11 +72,11 @@ final class BenchmarkRun implements AutoCloseable {
     }
 
     String describeMachine() {
-        String format = "%d cores, Java %s, load average %.1f to %.1f (median %.1f)";
+        String template = "%d cores, Java %s, load average %.1f to %.1f (median %.1f)";
         int cores = Runtime.getRuntime().availableProcessors();
         double min = loadAverages.stream().min(Double::compare).orElse(0.0);
         double max = loadAverages.stream().max(Double::compare).orElse(0.0);
-        return format(format, cores, System.getProperty("java.version"), min, max, median(loadAverages));
+        return format(template, cores, System.getProperty("java.version"), min, max, median(loadAverages));
     }
 
     /** Returns the median, or NaN if the collection is empty. */
@@ -124,7 +124,10 @@ final class BenchmarkRun implements AutoCloseable {
         print("Results written to %s and %s", file, page);
     }
 
-    /** Deletes the working directory with the members' data and logs, unless {@code -Dbench.keep=true} is set. */
+    /**
+     * Deletes the benchmark's working directory. It holds the Raft members' data and logs; {@code -Dbench.keep=true}
+     * keeps it.
+     */
     @Override
     public void close() {
         if (!Boolean.getBoolean("bench.keep")) {

@@ -10,7 +10,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
 import java.net.URL;
@@ -25,8 +25,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Compares this build with a baseline build on CLI commands, startup, a burst of joins, TCP throughput and idle CPU.
- * The builds are measured alternately, each on clusters started by its own launcher. Requires root, iperf3 and etcd.
+ * Compares the performance of this build with a baseline build. It measures CLI commands, startup, a burst of joins,
+ * TCP throughput and idle CPU. The builds are measured alternately, each on clusters started by its own launcher.
+ * Requires root, iperf3 and etcd.
  */
 public final class BuildComparisonBenchmark {
     private static final String CURRENT = "current build";
@@ -67,8 +68,8 @@ public final class BuildComparisonBenchmark {
             launchers.put(BASELINE, baselineLauncher);
         }
         for (String launcher : launchers.values()) {
-            ExternalCommands.Result result =
-                    ExternalCommands.run(BUILD_TIMEOUT, Map.of(), List.of(launcher, "--version"));
+            ExternalCommandRunner.Result result =
+                    ExternalCommandRunner.run(BUILD_TIMEOUT, Map.of(), List.of(launcher, "--version"));
             if (!result.ok()) {
                 throw new IllegalArgumentException("cannot run " + launcher + ": " + result.reason());
             }
@@ -159,8 +160,8 @@ public final class BuildComparisonBenchmark {
     }
 
     private static double commandCpuMillis(FabricNode node, Object... command) {
-        List<String> timedCommand = ExternalCommands.args(
-                "env", "FABRIC_BUILD=never", "bash", "-c", TIMING_SCRIPT, "bash", ExternalCommands.args(command));
+        List<String> timedCommand = ExternalCommandRunner.args(
+                "env", "FABRIC_BUILD=never", "bash", "-c", TIMING_SCRIPT, "bash", ExternalCommandRunner.args(command));
         String seconds =
                 node.runChecked(timedCommand.toArray(String[]::new)).out().strip();
         double total = Stream.of(seconds.split(" ", -1))
@@ -264,7 +265,7 @@ public final class BuildComparisonBenchmark {
         return nodes.stream().mapToDouble(BuildComparisonBenchmark::cpuMillis).sum();
     }
 
-    /** Returns the CPU time of a node's main process and its children, from stat fields 14 to 17 in proc(5). */
+    /** Returns the CPU time of a node's main process, including children. See stat fields 14 to 17 in proc(5). */
     private static double cpuMillis(FabricNode node) {
         String stat =
                 TestFiles.read(Path.of("/proc", Long.toString(node.machine().pid()), "stat"), 0);

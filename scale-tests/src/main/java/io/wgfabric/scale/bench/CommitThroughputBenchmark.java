@@ -2,14 +2,14 @@ package io.wgfabric.scale.bench;
 
 import static io.wgfabric.scale.bench.BenchmarkCluster.loopbackBuilder;
 
-import io.wgfabric.scale.bench.member.FabricRaftMemberMain;
+import io.wgfabric.scale.bench.member.BuiltInRaftMemberMain;
 import io.wgfabric.scale.bench.member.JGroupsRaftMemberMain;
 import java.util.List;
 
 /**
- * Measures the commit throughput of three-member clusters of the fabric's Raft log, upstream jgroups-raft and etcd. All
- * fsync before acknowledging and use mutual TLS between members. The client is a separate process that writes 128-byte
- * values to the leader over plaintext loopback, with 1 and 64 requests in flight.
+ * Compares the commit throughput of this project's Raft log, jgroups-raft and etcd, with three members each. All fsync
+ * before acknowledging and use mutual TLS between members. The client is a separate process that writes 128-byte values
+ * to the leader over plaintext loopback, with 1 and 64 requests in flight.
  *
  * <p>The systems are not identical: the first two share a minimal TCP server and replicate a counter, whereas etcd is
  * called through gRPC and jetcd and keeps a multi-version store. They run side by side and are measured in interleaved
@@ -25,7 +25,7 @@ public final class CommitThroughputBenchmark {
     public static void main(String[] arguments) throws Exception {
         int seconds = BenchmarkRun.intOption("seconds", 10);
         try (BenchmarkRun run = BenchmarkRun.begin("commits");
-                BenchmarkCluster fabric = BenchmarkCluster.start(run, loopbackBuilder(), FabricRaftMemberMain.class);
+                BenchmarkCluster fabric = BenchmarkCluster.start(run, loopbackBuilder(), BuiltInRaftMemberMain.class);
                 BenchmarkCluster upstream =
                         BenchmarkCluster.start(run, loopbackBuilder(), JGroupsRaftMemberMain.class);
                 BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, loopbackBuilder());
@@ -36,9 +36,9 @@ public final class CommitThroughputBenchmark {
             runner.measure(BenchmarkRun.intOption("rounds", 5), seconds, BenchmarkRun.intOption("warmup", 10));
             run.printTable(runner.table("commits", List.of(UPSTREAM, ETCD)));
             BenchmarkRun.print(
-                    "Medians of %d s rounds, measured in interleaved 2 s slices;"
-                            + " ratios are medians of per-round ratios. With fsync, mutual TLS between members"
-                            + " and plaintext loopback to the client. %s",
+                    "Values are medians over %d s rounds; the load moves to the next tested system every 2 s."
+                            + " Ratios are computed per round, then the median is taken. Writes use fsync,"
+                            + " members use mutual TLS, and the client uses plaintext on loopback. %s",
                     seconds, run.describeMachine());
             runner.writeResults(seconds);
         }

@@ -9,16 +9,19 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Measures the time from starting the first manager until 100 containerized peers have joined, and the agents' memory
- * usage at that point. Several builds can be measured alternately. Requires a container engine with each build's
- * images, and the limits that {@code .ci/containers} raises.
+ * Benchmarks the startup of a cluster in containers. It measures the time from starting the first manager until 100
+ * peers have joined, and the agents' memory usage at that point. Several builds can be measured alternately. Requires a
+ * container engine with each build's images, and the limits that {@code .ci/containers} raises.
  */
 public final class ContainerStartupBenchmark {
     private static final double KIB_PER_MIB = 1_024;
 
     private ContainerStartupBenchmark() {}
 
-    /** The startup time of one container cluster and the median memory usage of its first five agents. */
+    /**
+     * The measurements from one start of a container cluster. {@code agentMib} is the median memory usage of the first
+     * five agents.
+     */
     record RoundResult(String tag, double seconds, double agentMib) {}
 
     record BenchmarkResult(String machine, List<RoundResult> rounds) {}

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.io.IOException;
@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** A dedicated Docker engine on a test host that acts as a swarm node and runs no containers. */
+/** A dedicated Docker engine that acts as a swarm node. It runs on a test host and has no containers. */
 final class DockerSwarmNode implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -30,11 +30,12 @@ final class DockerSwarmNode implements AutoCloseable {
     }
 
     static boolean isAvailable() {
-        return Stream.of("dockerd", "containerd", "docker").allMatch(ExternalCommands::isInstalled);
+        return Stream.of("dockerd", "containerd", "docker").allMatch(ExternalCommandRunner::isInstalled);
     }
 
     /**
-     * Starts an engine in this process's mount namespace, because test hosts lack the cgroup mounts that Docker needs.
+     * Starts a Docker engine. It runs in this process's mount namespace, because test hosts lack the cgroup mounts that
+     * Docker needs.
      *
      * @param directory a directory with a short path, since socket paths are limited to 107 bytes (unix(7))
      */
@@ -58,14 +59,14 @@ final class DockerSwarmNode implements AutoCloseable {
         return engine;
     }
 
-    private ExternalCommands.Result run(String... arguments) {
+    private ExternalCommandRunner.Result run(String... arguments) {
         List<String> command = new ArrayList<>(List.of("docker", "--host=unix://" + socket));
         command.addAll(List.of(arguments));
-        return ExternalCommands.run(command.toArray(String[]::new));
+        return ExternalCommandRunner.run(command.toArray(String[]::new));
     }
 
     private String runChecked(String... arguments) {
-        ExternalCommands.Result result = run(arguments);
+        ExternalCommandRunner.Result result = run(arguments);
         if (!result.ok()) {
             throw new TestClusterException(
                     "docker " + arguments[0] + " " + arguments[1] + " failed: " + result.reason());

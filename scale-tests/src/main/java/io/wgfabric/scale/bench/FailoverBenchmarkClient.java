@@ -6,7 +6,7 @@ import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.KeyPairs;
@@ -33,7 +33,10 @@ interface FailoverBenchmarkClient {
     /** Sends one request and retries until it is acknowledged. */
     void sendRequest() throws InterruptedException;
 
-    /** Joins a new peer with each request, as an agent does: new keys, a CSR and the agent's HTTP/2 client. */
+    /**
+     * A benchmark client that joins one new peer per request. Like an agent, it uses new keys, a CSR and the agent's
+     * HTTP/2 client.
+     */
     final class JoinFailoverClient implements FailoverBenchmarkClient {
         private final String tokenText;
         private final JoinToken token;
@@ -66,7 +69,7 @@ interface FailoverBenchmarkClient {
                     tokenText,
                     Role.PEER,
                     null,
-                    new NodeKeys(
+                    new NodePublicKeys(
                             PrivateKey.generate(random).publicKey(),
                             PrivateKey.generate(random).publicKey()),
                     new NodeEndpoints(List.of(), 51820, 51821),
@@ -85,7 +88,10 @@ interface FailoverBenchmarkClient {
         }
     }
 
-    /** Puts one value into etcd per request, with a timeout because a follower may forward it to a dead leader. */
+    /**
+     * A benchmark client that writes one value to etcd per request. Requests have a timeout, because a follower may
+     * forward them to a dead leader.
+     */
     final class EtcdFailoverClient implements FailoverBenchmarkClient {
         private static final long ATTEMPT_TIMEOUT_MILLIS = 250;
 

@@ -9,9 +9,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Runs a {@link FailoverBenchmarkClient} in a child process, sending one request at a time with a think time of 10 ms. Reads the
- * commands {@code prefer MEMBER}, {@code go} and {@code stop} from standard input. Prints the {@link System#nanoTime}
- * of each acknowledgment; on Linux, all processes share that clock.
+ * Runs a {@link FailoverBenchmarkClient} in a child process. It sends one request at a time, pausing 10 ms between
+ * requests. Reads the commands {@code prefer MEMBER}, {@code go} and {@code stop} from standard input. Prints the
+ * {@link System#nanoTime} of each acknowledgment; on Linux, all processes share that clock.
  */
 public final class FailoverClientMain {
     private static final long THINK_TIME_MILLIS = 10;
@@ -52,7 +52,7 @@ public final class FailoverClientMain {
         }
     }
 
-    /** Blocks while the client is paused, then returns the index of the member to try first, or -1 for no change. */
+    /** Blocks while the client is paused. Returns the index of the member to try first, or -1 for no change. */
     private synchronized int awaitRunning() throws InterruptedException {
         while (!running) {
             wait();

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
@@ -28,7 +28,7 @@ final class FailoverClientProcess implements AutoCloseable {
     static FailoverClientProcess start(Path log, List<String> arguments) throws IOException {
         List<String> command = JavaCommandLineBuilder.forMainClass(
                 List.of("-Xms128m", "-Xmx256m"), FailoverClientMain.class, arguments);
-        return new FailoverClientProcess(ExternalCommands.startPiped(Map.of(), log, command));
+        return new FailoverClientProcess(ExternalCommandRunner.startPiped(Map.of(), log, command));
     }
 
     private void readAcks() {
@@ -62,7 +62,9 @@ final class FailoverClientProcess implements AutoCloseable {
         return ackTimes.stream().filter(ackNanos -> ackNanos - sinceNanos > 0).count();
     }
 
-    /** Returns the longest gap between consecutive acknowledgments that ends after the given time. */
+    /**
+     * Returns the longest pause between two acknowledged writes. Only pauses that ended after {@code sinceNanos} count.
+     */
     synchronized double maxGapMillis(long sinceNanos) {
         long maxGap = 0;
         for (int i = 1; i < ackTimes.size(); i++) {

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Benchmarks several running systems in interleaved time slices, so that background load affects all of them alike.
- * Each system has its own load generator process, and ratios compare samples of the same round. Not thread-safe.
+ * Benchmarks several running systems in turns. Short time slices make background load affect all of them alike. Each
+ * system has its own load generator process, and ratios compare samples of the same round. Not thread-safe.
  */
 final class InterleavedBenchmarkRunner implements AutoCloseable {
     private static final int SLICE_SECONDS = 2;
@@ -62,7 +62,7 @@ final class InterleavedBenchmarkRunner implements AutoCloseable {
         }
     }
 
-    /** Measures one round, rotating the order of the systems after each slice. */
+    /** Runs one benchmark round for all systems. They take turns in time slices, and the order rotates. */
     private void measure(int round, int concurrency, int slices, List<String> order) throws IOException {
         Map<String, LoadGeneratorMain.Measurement> totals = new LinkedHashMap<>();
         for (int slice = 0; slice < slices; slice++) {
@@ -85,7 +85,7 @@ final class InterleavedBenchmarkRunner implements AutoCloseable {
                     run.sampleLoadAverage());
             samples.add(sample);
             BenchmarkRun.print(
-                    "round %d, %2d in flight, %-12s %8.0f/s  p50 %6.2f ms  p99 %6.2f ms  failed %d  load %.1f",
+                    "round %d, %2d in flight, %-12s %8.0f/s  p50 %6.2f ms  p99 %6.2f ms  failed %d  loadavg %.1f",
                     round,
                     concurrency,
                     system,
@@ -101,7 +101,10 @@ final class InterleavedBenchmarkRunner implements AutoCloseable {
         return Objects.requireNonNull(generators.get(system));
     }
 
-    /** Returns a table of each system's median throughput and latency, and its ratio to each baseline system. */
+    /**
+     * Returns a table of the benchmark results. It shows each system's median throughput and latency, and its ratio to
+     * each baseline system.
+     */
     MarkdownTable table(String unit, List<String> baselines) {
         List<String> headings = new ArrayList<>(
                 List.of("system", "in flight", unit + "/s", "min", "max", "p50 ms", "p99 ms", "failed"));

@@ -30,7 +30,7 @@ import java.util.concurrent.Executors;
  * calls through a {@link BenchmarkRpcServer}.
  */
 public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBackend {
-    /** A non-default port, because the standalone managers in the same run use the default ports. */
+    /** This manager's port. The standalone managers in the same run occupy the default ports. */
     static final int PORT = 7444;
 
     private static final Actor ACTOR = Actor.application("bench");

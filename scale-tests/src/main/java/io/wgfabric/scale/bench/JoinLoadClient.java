@@ -27,7 +27,10 @@ import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 
-/** A load test client that joins a new peer for each write and ignores the value. Thread-safe. */
+/**
+ * A load test client that joins new peers to the cluster. Each benchmark write is one join; its value is ignored.
+ * Thread-safe.
+ */
 final class JoinLoadClient implements BenchmarkWriteClient {
     private static final int HTTP_OK = 200;
 

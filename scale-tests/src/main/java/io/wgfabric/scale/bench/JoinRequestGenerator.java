@@ -5,7 +5,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.wire.JoinRequest;
@@ -45,7 +45,7 @@ final class JoinRequestGenerator {
                 token,
                 Role.PEER,
                 null,
-                new NodeKeys(randomPublicKey(), randomPublicKey()),
+                new NodePublicKeys(randomPublicKey(), randomPublicKey()),
                 endpoints,
                 null,
                 csrs.get(Math.floorMod(nextCsr.getAndIncrement(), CSR_COUNT)));

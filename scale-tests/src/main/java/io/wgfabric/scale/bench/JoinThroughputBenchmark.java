@@ -56,8 +56,8 @@ public final class JoinThroughputBenchmark {
             runner.measure(BenchmarkRun.intOption("rounds", 3), seconds, BenchmarkRun.intOption("warmup", 6));
             run.printTable(runner.table("ops", List.of(ETCD)));
             BenchmarkRun.print(
-                    "Medians of %d s rounds, measured in interleaved 2 s slices."
-                            + " With fsync and mutual TLS between members. %s",
+                    "Values are medians over %d s rounds; the load moves to the next tested system every 2 s."
+                            + " Writes use fsync, and members use mutual TLS. %s",
                     seconds, run.describeMachine());
             runner.writeResults(seconds);
         }

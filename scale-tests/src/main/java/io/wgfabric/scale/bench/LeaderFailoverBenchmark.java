@@ -6,7 +6,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,7 +70,7 @@ public final class LeaderFailoverBenchmark {
                         List.of("join", fabric.createToken(Role.PEER, 0).text()));
                 FailoverClientProcess putClient = FailoverClientProcess.start(
                         run.workDirectory().resolve("puts.log"),
-                        ExternalCommands.args("put", etcd.clientAddresses()))) {
+                        ExternalCommandRunner.args("put", etcd.clientAddresses()))) {
             IntSupplier fabricLeader = () -> {
                 var status = fabric.restClient().sendWithRetry("GET", "/v1/status", null);
                 return fabric.managers()
@@ -90,7 +90,8 @@ public final class LeaderFailoverBenchmark {
                 FailoverSample sample = killLeader(kill, target.getKey(), target.getValue());
                 samples.add(sample);
                 BenchmarkRun.print(
-                        "kill %2d  %-6s  client on %-8s  outage %6.0f ms  (baseline gap %.0f ms, load %.1f)",
+                        "leader kill %2d  %-6s  client on %-8s  outage %6.0f ms  "
+                                + "(normally %.0f ms between responses, load average %.1f)",
                         kill,
                         sample.system(),
                         sample.connectedTo(),
@@ -154,7 +155,8 @@ public final class LeaderFailoverBenchmark {
             }
         }
         run.printTable(table);
-        BenchmarkRun.print("%s; etcd with default timings", run.describeMachine());
+        BenchmarkRun.print(
+                "Measured on %s; etcd used its default heartbeat and election timeouts", run.describeMachine());
         run.writeResults(new BenchmarkResult(run.describeMachine(), BenchmarkCluster.etcdVersion(), samples));
     }
 
@@ -162,7 +164,10 @@ public final class LeaderFailoverBenchmark {
         return String.format(Locale.ROOT, "%.2f", seconds);
     }
 
-    /** Waits for the managers to converge, then removes all peers so that joins do not slow down between kills. */
+    /**
+     * Removes all peers from the cluster. Otherwise, joins would slow down from one leader kill to the next. Waits for
+     * the managers to converge first.
+     */
     private static void resetCluster(FabricCluster fabric) {
         fabric.awaitConsistentState();
         fabric.runCliJson("node", "list")

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
@@ -25,7 +25,7 @@ final class LoadGeneratorProcess implements AutoCloseable {
     static LoadGeneratorProcess start(Path log, List<String> arguments) throws IOException {
         List<String> command = JavaCommandLineBuilder.forMainClass(
                 List.of("-Xms256m", "-Xmx256m"), LoadGeneratorMain.class, arguments);
-        return new LoadGeneratorProcess(ExternalCommands.startPiped(Map.of(), log, command));
+        return new LoadGeneratorProcess(ExternalCommandRunner.startPiped(Map.of(), log, command));
     }
 
     LoadGeneratorMain.Measurement run(int inFlight, long durationMillis) throws IOException {

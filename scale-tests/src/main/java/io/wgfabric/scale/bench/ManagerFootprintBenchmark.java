@@ -12,14 +12,14 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.cli.cds.CdsTraining;
+import io.wgfabric.cli.cds.CdsTrainingRun;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.state.InternalCommand.OfferRoutes;
 import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.scale.agents.SimulatedNodeCredentials;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -39,8 +39,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Measures a manager's heap usage per node, its snapshot size and duration, command latency during a snapshot, and
- * restart time. Uses the embedded API on a single-member log with a real disk and no watch streams.
+ * Measures a manager's resource usage. Covers heap usage per node, snapshot size and duration, command latency during a
+ * snapshot, and restart time. Uses the embedded API on a single-member log with a real disk and no watch streams.
  */
 public final class ManagerFootprintBenchmark {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd77:1::/48"));
@@ -67,7 +67,10 @@ public final class ManagerFootprintBenchmark {
         this.directory = directory;
     }
 
-    /** Runs the benchmark with {@code -Dbench.members} nodes and {@code -Dbench.rounds} snapshots and restarts. */
+    /**
+     * Runs the benchmark. {@code -Dbench.members} sets the number of nodes, and {@code -Dbench.rounds} the number of
+     * snapshots and restarts.
+     */
     public static void main(String[] arguments) throws Exception {
         if (arguments.length > 0) {
             runRestartedManager(Path.of(arguments[0]), Integer.parseInt(arguments[1]));
@@ -80,7 +83,7 @@ public final class ManagerFootprintBenchmark {
     }
 
     private static JGroupsLog openLog(Path directory) throws IOException {
-        InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), CdsTraining.freePort());
+        InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), CdsTrainingRun.freePort());
         return JGroupsLog.builder()
                 .cluster("bench-footprint")
                 .self("a")
@@ -92,13 +95,14 @@ public final class ManagerFootprintBenchmark {
                 .build();
     }
 
-    /** Restores the state in the restarted child process and prints a line once all nodes are loaded. */
+    /** Loads a manager's state from disk. Runs in a child process, and prints a line when it is ready. */
     @SuppressWarnings("SystemOut") // the parent process reads standard output
     private static void runRestartedManager(Path directory, int members) throws IOException {
         try (JGroupsLog log = openLog(directory);
                 EmbeddedFabric fabric = EmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
             if (fabric.fabric().view().nodes().size() < members) {
-                throw new IllegalStateException("nodes are missing after the restart");
+                throw new IllegalStateException(
+                        "the restarted manager has fewer than the expected " + members + " nodes in its state");
             }
             System.out.println("serves");
         }
@@ -172,7 +176,7 @@ public final class ManagerFootprintBenchmark {
                 .text();
     }
 
-    /** Switches to the hub-and-spoke topology, in which join latency does not grow with the number of nodes. */
+    /** Switches to the hub-and-spoke topology. Join latency then does not grow with the number of nodes. */
     private void configureHubTopology(EmbeddedFabric fabric, JoinRequestGenerator generator) {
         NodeId hub = fabric.admission()
                 .join(generator.next(SimulatedNodeCredentials.endpoints(1, FIRST_PORT)), "127.0.0.1")
@@ -222,7 +226,7 @@ public final class ManagerFootprintBenchmark {
         return new CompletableFuture<>().completeOnTimeout(null, duration.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Submits commands one at a time until the future completes, and returns their maximum latency. */
+    /** Measures the maximum command latency until the future completes. Commands are submitted one at a time. */
     private double maxCommandLatencyMillis(EmbeddedFabric fabric, CompletableFuture<?> until) {
         long maxNanos = 0;
         while (!until.isDone()) {
@@ -240,7 +244,7 @@ public final class ManagerFootprintBenchmark {
                 jvmOptions, ManagerFootprintBenchmark.class, List.of(directory.toString(), Integer.toString(members)));
         Path log = run.workDirectory().resolve("start.log");
         long startNanos = System.nanoTime();
-        Process child = ExternalCommands.startPiped(Map.of(), log, command);
+        Process child = ExternalCommandRunner.startPiped(Map.of(), log, command);
         try (BufferedReader reader = child.inputReader(StandardCharsets.UTF_8)) {
             if (reader.lines().noneMatch("serves"::equals)) {
                 throw new IllegalStateException("manager process failed to start; see " + log);

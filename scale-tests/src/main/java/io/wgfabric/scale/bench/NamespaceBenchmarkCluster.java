@@ -10,21 +10,21 @@ import io.wgfabric.simulation.netns.NamespaceHost;
 import java.util.List;
 import java.util.Map;
 
-/** A benchmark cluster in network namespaces, observed by a {@link WriteAvailabilityProbeMain} on a separate host. */
+/** A benchmark cluster in network namespaces. A {@link WriteAvailabilityProbeMain} observes it from another host. */
 final class NamespaceBenchmarkCluster {
     private static final long MAX_ACK_AGE_NANOS = 300_000_000;
 
     private final BenchmarkCluster cluster;
     private final LinkFaultInjector linkFaults = new LinkFaultInjector();
     private final int size;
-    private final WriteAvailabilityLog probeLog;
+    private final WriteProbeOutputParser probeLog;
 
     NamespaceBenchmarkCluster(BenchmarkCluster cluster) {
         this.cluster = cluster;
         size = cluster.clientAddresses().size();
         NamespaceHost host = cluster.cluster.network().add("client", "10.77.9.9");
         LinkFaultInjector.shortenTcpTimeout(host);
-        probeLog = new WriteAvailabilityLog(host.logFile(), size);
+        probeLog = new WriteProbeOutputParser(host.logFile(), size);
         List<String> addresses = cluster.clientAddresses().stream()
                 .map(address -> (cluster.isEtcd() ? "http://" : "") + address)
                 .toList();
@@ -47,7 +47,7 @@ final class NamespaceBenchmarkCluster {
         linkFaults.setIsolated(node(member).host(), isolated);
     }
 
-    WriteAvailabilityLog probeLog() {
+    WriteProbeOutputParser probeLog() {
         return probeLog.refresh();
     }
 
@@ -55,19 +55,25 @@ final class NamespaceBenchmarkCluster {
         return size;
     }
 
-    /** Waits until all members agree on the leader and have applied all earlier writes, and new writes succeed. */
+    /**
+     * Waits until the Raft cluster is healthy. All members must agree on the leader and have applied all earlier
+     * writes, and new writes must succeed.
+     */
     void awaitConverged() {
         long startNanos = System.nanoTime();
         long minAppliedIndex = probeLog.refresh().highestAppliedIndex();
         Await.until("all members to agree on a leader and catch up", () -> isConverged(startNanos, minAppliedIndex));
     }
 
-    /** Returns whether all members agree on the leader and have caught up, and a write succeeded recently. */
+    /**
+     * Returns whether the Raft cluster is stable. All members must agree on the leader and have caught up. A write must
+     * have succeeded recently.
+     */
     boolean isConverged(long sinceNanos, long minAppliedIndex) {
-        WriteAvailabilityLog current = probeLog.refresh();
+        WriteProbeOutputParser current = probeLog.refresh();
         String leader = current.status(0).leader();
         for (int i = 0; i < size; i++) {
-            WriteAvailabilityLog.MemberStatus status = current.status(i);
+            WriteProbeOutputParser.MemberStatus status = current.status(i);
             boolean agrees = status.leader().equals(leader)
                     && status.term() == current.highestTerm()
                     && status.voters() == size

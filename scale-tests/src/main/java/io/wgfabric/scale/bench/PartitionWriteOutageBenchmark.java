@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench;
 
 import static io.wgfabric.scale.bench.NamespaceBenchmarkCluster.clusterBuilder;
 
-import io.wgfabric.scale.bench.member.FabricRaftMemberMain;
+import io.wgfabric.scale.bench.member.BuiltInRaftMemberMain;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
@@ -66,7 +66,7 @@ public final class PartitionWriteOutageBenchmark {
             return cluster.probeLog().status(0).coordinator().charAt(0) - 'a';
         }
 
-        /** Forces a leader change by pausing the leader, too briefly for JGroups to suspect it. */
+        /** Forces a leader change by pausing the leader. The pause is too short for the JGroups failure detector. */
         private static int replaceLeader(NamespaceBenchmarkCluster cluster, int leader) {
             long term = cluster.probeLog().highestTerm();
             cluster.node(leader).pause();
@@ -79,7 +79,10 @@ public final class PartitionWriteOutageBenchmark {
         }
     }
 
-    /** The longest write outages while one member was isolated and while it caught up afterwards. */
+    /**
+     * The result of isolating one cluster member. Holds the longest write outage during the isolation and the longest
+     * during the catch-up afterwards.
+     */
     record IsolationSample(
             int members,
             String system,
@@ -103,7 +106,10 @@ public final class PartitionWriteOutageBenchmark {
         this.run = run;
     }
 
-    /** Runs {@code -Dbench.rounds} trials per role for each cluster size in {@code -Dbench.members}. */
+    /**
+     * Runs the benchmark. For each cluster size in {@code -Dbench.members}, it runs {@code -Dbench.rounds} trials per
+     * role of the isolated member.
+     */
     public static void main(String[] arguments) throws Exception {
         long startNanos = System.nanoTime();
         int rounds = BenchmarkRun.intOption("rounds", 20);
@@ -114,7 +120,7 @@ public final class PartitionWriteOutageBenchmark {
             PartitionWriteOutageBenchmark benchmark = new PartitionWriteOutageBenchmark(run);
             for (int size : sizes) {
                 try (BenchmarkCluster fabric =
-                                BenchmarkCluster.start(run, clusterBuilder(size), FabricRaftMemberMain.class);
+                                BenchmarkCluster.start(run, clusterBuilder(size), BuiltInRaftMemberMain.class);
                         BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, clusterBuilder(size))) {
                     Map<String, NamespaceBenchmarkCluster> systems = new LinkedHashMap<>();
                     systems.put("fabric", new NamespaceBenchmarkCluster(fabric));
@@ -148,7 +154,8 @@ public final class PartitionWriteOutageBenchmark {
     private void recordSample(IsolationSample sample) {
         samples.add(sample);
         BenchmarkRun.print(
-                "round %2d  %d members  %-6s  %-32s  isolated %6.0f ms  recovery %6.0f ms  load %.1f%s",
+                "round %2d  %d members  %-6s  %-32s  write outage: %6.0f ms while "
+                        + "isolated, %6.0f ms during recovery  load average %.1f%s",
                 sample.round(),
                 sample.members(),
                 sample.system(),
@@ -182,7 +189,7 @@ public final class PartitionWriteOutageBenchmark {
 
         /** Returns whether the other members have detected the partition and writes have been succeeding steadily. */
         boolean isSteady() {
-            WriteAvailabilityLog log = cluster.probeLog();
+            WriteProbeOutputParser log = cluster.probeLog();
             boolean detected = system.equals("etcd")
                     || IntStream.range(0, cluster.size())
                             .filter(i -> i != victim)
@@ -204,7 +211,7 @@ public final class PartitionWriteOutageBenchmark {
         }
 
         private double maxGapMillisSince(long sinceNanos) {
-            WriteAvailabilityLog log = cluster.probeLog();
+            WriteProbeOutputParser log = cluster.probeLog();
             return Math.max(log.maxGapMillis(0, sinceNanos), (System.nanoTime() - log.lastAckNanos(0)) / 1e6);
         }
 
@@ -254,7 +261,8 @@ public final class PartitionWriteOutageBenchmark {
         }
         run.printTable(table);
         BenchmarkRun.print(
-                "Longest gap between acknowledged writes, from isolation until all members caught up. %s",
+                "Values are the longest gap between acknowledged writes, measured from"
+                        + " isolating a member until all members have caught up. %s",
                 run.describeMachine());
         run.writeResults(new BenchmarkResult(run.describeMachine(), BenchmarkCluster.etcdVersion(), samples));
     }

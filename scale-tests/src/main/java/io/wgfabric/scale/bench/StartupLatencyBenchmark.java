@@ -11,7 +11,7 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.cluster.JoinToken;
-import io.wgfabric.simulation.machine.DebianPackages;
+import io.wgfabric.simulation.machine.DebianPackageInstaller;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.netns.NamespaceHost;
@@ -58,7 +58,7 @@ public final class StartupLatencyBenchmark {
 
     /** Runs the benchmark. {@code -Dbench.rounds} is the number of rounds. */
     public static void main(String[] arguments) throws Exception {
-        DebianPackages.ensureInstalled(Map.of("nebula", "nebula"), line -> BenchmarkRun.print("%s", line));
+        DebianPackageInstaller.ensureInstalled(Map.of("nebula", "nebula"), line -> BenchmarkRun.print("%s", line));
         System.setProperty(JavaCommandLineBuilder.LAUNCHER_PROPERTY, AgentCpuBenchmark.launcher());
         // The test cluster uses the launcher's last build, so make sure that one exists.
         ProcessBuilder build = new ProcessBuilder(AgentCpuBenchmark.launcher(), "--version");

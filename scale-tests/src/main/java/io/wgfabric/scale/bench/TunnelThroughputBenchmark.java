@@ -6,7 +6,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import io.wgfabric.simulation.netns.NamespaceNetwork;
@@ -87,7 +87,7 @@ public final class TunnelThroughputBenchmark {
         double ratio = BenchmarkRun.median(ratios);
         run.printTable(table);
         BenchmarkRun.print(
-                "Throughput ratio fabric / manual WireGuard: %.3f (median of %d rounds). %s",
+                "Throughput relative to manually configured WireGuard: %.3f (median of %d rounds). %s",
                 ratio, ratios.size(), run.describeMachine());
         run.writeResults(new BenchmarkResult(run.describeMachine(), seconds, rates, ratio));
     }
@@ -98,7 +98,7 @@ public final class TunnelThroughputBenchmark {
 
     static double measureBitsPerSecond(NamespaceHost from, Address to, int seconds) {
         List<String> command = List.of("iperf3", "-J", "-c", to.toString(), "-t", Integer.toString(seconds));
-        ExternalCommands.Result result = from.run(TIMEOUT, Map.of(), command);
+        ExternalCommandRunner.Result result = from.run(TIMEOUT, Map.of(), command);
         if (!result.ok()) {
             throw new TestClusterException("iperf3 failed: " + result.reason() + result.out());
         }

@@ -27,10 +27,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes write availability by writing 8 KiB 20 times per second, with a burst of 100 writes every two seconds. It uses
- * one member until that member fails or does not respond for 500 ms, then sends pending and later writes to the next
- * one. Prints {@code a 0 NANOS} for each acknowledged write, and each member's status, in the format that
- * {@link WriteAvailabilityLog} parses.
+ * Measures whether a Raft cluster keeps accepting writes. It writes 8 KiB 20 times per second, with a burst of 100
+ * writes every two seconds. It uses one member until that member fails or does not respond for 500 ms, then sends
+ * pending and later writes to the next one. Prints {@code a 0 NANOS} for each acknowledged write, and each member's
+ * status, in the format that {@link WriteProbeOutputParser} parses.
  */
 public final class WriteAvailabilityProbeMain {
     private static final int VALUE_BYTES = 8192;
@@ -43,13 +43,16 @@ public final class WriteAvailabilityProbeMain {
     private static final long STATUS_INTERVAL_MILLIS = 100;
     private static final Duration STATUS_TIMEOUT = Duration.ofMillis(500);
 
-    /** The limit on concurrent writes, which keeps a backlog from prolonging an outage. */
+    /** The maximum number of concurrent writes. It keeps a backlog from prolonging an outage. */
     private static final int MAX_IN_FLIGHT = 120;
 
     private interface MemberClient {
         CompletableFuture<?> put(byte[] value);
 
-        /** Returns the member's status line without its index and timestamp, or null if it does not respond. */
+        /**
+         * Returns the member's Raft status as one line of text, or null if it does not respond.
+         * The line has no member index or timestamp.
+         */
         @Nullable String pollStatus();
     }
 
@@ -131,14 +134,17 @@ public final class WriteAvailabilityProbeMain {
                 });
     }
 
-    /** Retries a failed write with exponential backoff, so that retries do not keep a slow cluster overloaded. */
+    /** Retries a failed write with exponential backoff. The backoff lets an overloaded cluster recover. */
     private void scheduleRetry(long backoffMillis) {
         long nextBackoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
         var unused =
                 scheduler.schedule(() -> write(current.get(), nextBackoffMillis), backoffMillis, TimeUnit.MILLISECONDS);
     }
 
-    /** A client for a member of the fabric's Raft log. It connects on demand and reconnects after a lost connection. */
+    /**
+     * A client for one member of this project's Raft implementation. It connects on demand and reconnects after a lost
+     * connection.
+     */
     private static final class FabricMemberClient implements MemberClient {
         private final InetSocketAddress address;
         private final Executor connectExecutor = Executors.newSingleThreadExecutor();

@@ -5,7 +5,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.state.model.AuditLogHashChain;
-import io.wgfabric.scale.chaos.HistoryRecorder.ExpectedAuditEntry;
+import io.wgfabric.scale.chaos.ChaosHistoryRecorder.ExpectedAuditEntry;
 import io.wgfabric.simulation.cluster.FabricNode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Tails the audit log from random managers and checks that every committed client request has exactly one entry. All
- * entries must form a single hash chain, which shows that no manager ever had a divergent history. Runs on its own
+ * Checks that every committed client request has exactly one audit log entry. It tails the log from random managers.
+ * All entries must form a single hash chain, which shows that no manager ever had a divergent history. Runs on its own
  * thread.
  */
 final class AuditLogChecker {
     private static final int PAGE_SIZE = 1_000;
 
     private final ChaosCluster cluster;
-    private final HistoryRecorder recorder;
+    private final ChaosHistoryRecorder recorder;
     private final Random random;
     private final Map<String, String> outcomes = new HashMap<>();
     private final Map<String, Integer> joinsByToken = new HashMap<>();
@@ -38,7 +38,7 @@ final class AuditLogChecker {
     private int gaps;
     private volatile boolean stopped;
 
-    AuditLogChecker(ChaosCluster cluster, HistoryRecorder recorder, long seed) {
+    AuditLogChecker(ChaosCluster cluster, ChaosHistoryRecorder recorder, long seed) {
         this.cluster = cluster;
         this.recorder = recorder;
         random = new Random(seed);
@@ -69,7 +69,7 @@ final class AuditLogChecker {
         thread.join(TimeUnit.SECONDS.toMillis(20));
     }
 
-    /** Fetches a manager's new audit entries and returns whether a quorum confirmed that there are no more. */
+    /** Fetches a manager's new audit entries. Returns whether a quorum confirmed that there are no more. */
     synchronized boolean fetch(FabricNode host) {
         while (true) {
             Optional<JsonNode> page =
@@ -128,7 +128,10 @@ final class AuditLogChecker {
         return joinsByToken.getOrDefault(token, 0);
     }
 
-    /** Checks client responses against the audit log, and returns how many acknowledged requests it lacks. */
+    /**
+     * Checks client responses against the audit log. Returns the number of acknowledged requests that are missing from
+     * the log.
+     */
     int checkAcknowledged(Duration timeout) {
         List<ExpectedAuditEntry> expectations = new ArrayList<>();
         for (ExpectedAuditEntry next = recorder.expectedAuditEntries.poll();
@@ -144,7 +147,10 @@ final class AuditLogChecker {
         return compare(expectations);
     }
 
-    /** Retries until one of the hosts returns a quorum-confirmed audit log or the timeout expires. */
+    /**
+     * Fetches an up-to-date audit log from any of the hosts. Retries until a quorum confirms one or the timeout
+     * expires.
+     */
     boolean fetchFromAny(List<FabricNode> hosts, Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (System.nanoTime() < deadline) {

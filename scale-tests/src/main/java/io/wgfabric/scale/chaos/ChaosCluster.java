@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Tracks which hosts of a chaos test run a manager, and adds and removes managers. Thread-safe. */
+/** The set of managers in a chaos test. Supports adding and removing managers. Thread-safe. */
 final class ChaosCluster {
     final FabricCluster fabric;
     final LinkFaultInjector linkFaults = new LinkFaultInjector();

@@ -19,10 +19,13 @@ final class ChaosScenarios {
     private static final int SMALL_CLUSTER_SIZE = 3;
     private static final Duration BLACKHOLE_DURATION = Duration.ofSeconds(8);
 
-    /** How long a host stays isolated: well beyond the 6 s after which JGroups closes its connections. */
+    /** How long a host stays isolated. Well beyond the 6 s after which JGroups closes the host's connections. */
     private static final Duration ISOLATION_DURATION = Duration.ofSeconds(14);
 
-    /** The longest acceptable write outage: much longer than a Raft election, but shorter than an injected fault. */
+    /**
+     * The longest time for which the cluster may be unavailable for writes. It is much longer than a Raft election, but
+     * shorter than an injected fault.
+     */
     private static final double MAX_OUTAGE_SECONDS = 4;
 
     // A scenario runs until it has at least as many faults and acknowledged operations as an average run on an idle
@@ -35,7 +38,9 @@ final class ChaosScenarios {
     private static final int MIN_OPS_BLACKHOLE = 345;
     private static final int MIN_OPS_ISOLATION = 650;
 
-    /** The run duration below which a random-fault run needs proportionally fewer faults and operations. */
+    /**
+     * The duration of a full-length chaos test run. Shorter runs require proportionally fewer faults and operations.
+     */
     private static final int REFERENCE_RUN_SECONDS = 40;
 
     private ChaosScenarios() {}
@@ -132,7 +137,10 @@ final class ChaosScenarios {
         }
     }
 
-    /** Drops all packets from the other managers to one follower, and checks that writes do not stall. */
+    /**
+     * Checks that writes continue while one follower is unreachable. Drops all packets from the other managers to that
+     * follower.
+     */
     static void blackhole(long seed) throws InterruptedException {
         try (ChaosTestHarness harness = smallCluster("blackhole", seed, Duration.ofMinutes(1))) {
             List<FabricNode> hosts = harness.cluster.spareHosts();
@@ -161,7 +169,10 @@ final class ChaosScenarios {
         }
     }
 
-    /** Isolates a follower and then the leader without closing any connection, and checks that writes do not stall. */
+    /**
+     * Checks that writes continue while one manager is cut off from the network. Isolates a follower and then the
+     * leader, without closing any connection.
+     */
     static void isolateMembers(long seed) throws InterruptedException {
         try (ChaosTestHarness harness = smallCluster("pulls", seed, Duration.ofMinutes(1))) {
             List<FabricNode> hosts = harness.cluster.spareHosts();

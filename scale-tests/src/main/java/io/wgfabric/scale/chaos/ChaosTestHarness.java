@@ -8,8 +8,8 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ClockSkewInjector;
-import io.wgfabric.simulation.machine.DebianPackages;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.DebianPackageInstaller;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.netns.LinkFaultInjector;
@@ -30,19 +30,19 @@ final class ChaosTestHarness implements AutoCloseable {
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
     private static final int PROGRESS_INTERVAL_SECONDS = 5;
 
-    /** The maximum duration of a run that counts as short and therefore takes Raft snapshots more often. */
+    /** The maximum duration of a short test run. Short runs take Raft snapshots more often. */
     private static final Duration SHORT_RUN = Duration.ofMinutes(5);
 
     private static final int SHORT_RUN_SNAPSHOT_ENTRIES = 300;
 
-    /** The number of log entries between Raft snapshots in a long run, whose large state is slow to snapshot. */
+    /** The number of log entries between Raft snapshots in a long test run. Large states are slow to snapshot. */
     private static final int LONG_RUN_SNAPSHOT_ENTRIES = 5_000;
 
     private final String name;
     private final long seed;
     private final long startNanos = System.nanoTime();
     final ChaosCluster cluster;
-    final HistoryRecorder recorder = new HistoryRecorder();
+    final ChaosHistoryRecorder recorder = new ChaosHistoryRecorder();
     final WriteOutageTracker outages;
     final ChaosWorkload workload;
     final AuditLogChecker auditChecker;
@@ -60,13 +60,14 @@ final class ChaosTestHarness implements AutoCloseable {
         this.name = name;
         this.seed = seed;
         System.out.println("==> " + name + ": seed " + seed);
-        DebianPackages.ensureInstalled(Map.of("nft", "nftables", "mkfs.ext4", "e2fsprogs"), System.out::println);
+        DebianPackageInstaller.ensureInstalled(
+                Map.of("nft", "nftables", "mkfs.ext4", "e2fsprogs"), System.out::println);
         String snapshotOption = "-D" + ReplicatedLogFactory.SNAPSHOT_ENTRIES_PROPERTY + "="
                 + (plannedDuration.compareTo(SHORT_RUN) <= 0 ? SHORT_RUN_SNAPSHOT_ENTRIES : LONG_RUN_SNAPSHOT_ENTRIES);
         cluster = new ChaosCluster(FabricCluster.of(machines, 0)
                 .withEngine(FabricCluster.Engine.NETNS)
                 .withoutTunnels()
-                .withJvmOptions(ExternalCommands.args(JavaCommandLineBuilder.FAST_STARTUP, snapshotOption))
+                .withJvmOptions(ExternalCommandRunner.args(JavaCommandLineBuilder.FAST_STARTUP, snapshotOption))
                 .startEmpty());
         for (int i = 0; i < machines; i++) {
             LinkFaultInjector.shrinkSendBuffers(
@@ -109,8 +110,8 @@ final class ChaosTestHarness implements AutoCloseable {
         String faults = activeFaults.get();
         System.out.println(String.format(
                 Locale.ROOT,
-                "%6.0f s  ok %d rejected %d indeterminate %d (pending %d)"
-                        + " reads %d stale %d  leader %s of %d  outage %s%s",
+                "%6.0f s  writes: %d ok, %d rejected, %d indeterminate (%d pending)  reads: %d "
+                        + "(%d stale or failed)  leader %s (%d members)  longest outage %s%s",
                 elapsedSeconds(),
                 recorder.ok.sum(),
                 recorder.rejected.sum(),
@@ -141,7 +142,7 @@ final class ChaosTestHarness implements AutoCloseable {
         finalChecker.checkState();
         for (FabricNode host : cluster.members()) {
             if (!auditChecker.fetchFromAny(List.of(host), RECOVERY_TIMEOUT)) {
-                recorder.recordViolation(host + " did not return a quorum-confirmed audit log");
+                recorder.recordViolation("cannot read the audit log from " + host + " with a quorum read");
             }
         }
         long managersWithSnapshot = cluster.members().stream()

@@ -1,12 +1,12 @@
 package io.wgfabric.scale.chaos;
 
+import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
+import io.wgfabric.scale.chaos.ChaosHistoryRecorder.CreatedToken;
+import io.wgfabric.scale.chaos.ChaosHistoryRecorder.ExpectedAuditEntry;
 import io.wgfabric.scale.chaos.ChaosWriteOperations.ChangeNode;
 import io.wgfabric.scale.chaos.ChaosWriteOperations.CreateToken;
 import io.wgfabric.scale.chaos.ChaosWriteOperations.JoinNode;
 import io.wgfabric.scale.chaos.ChaosWriteOperations.RevokeToken;
-import io.wgfabric.scale.chaos.HistoryRecorder.AdmittedNode;
-import io.wgfabric.scale.chaos.HistoryRecorder.CreatedToken;
-import io.wgfabric.scale.chaos.HistoryRecorder.ExpectedAuditEntry;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
 import io.wgfabric.scale.chaos.RetryingApiClient.RequestOutcome;
@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Generates the chaos test load with clients that contend for a small set of tokens, nodes and addresses. Each client
- * is bound to one manager, and a resolver thread retries indeterminate requests. Runs from {@link #start} to
+ * Generates client load for chaos tests. The clients contend for a small set of tokens, nodes and addresses. Each
+ * client is bound to one manager, and a resolver thread retries indeterminate requests. Runs from {@link #start} to
  * {@link #stop}.
  */
 final class ChaosWorkload {
-    /** How long a client retries a request before setting it aside as pending, to be retried later. */
+    /** The time limit for a request and its immediate retries. After that, the request is retried later. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(4);
 
     private static final Duration RESOLVE_TIMEOUT = Duration.ofSeconds(1);
@@ -43,17 +43,20 @@ final class ChaosWorkload {
     private static final int MAX_REPLAY_CANDIDATES = 300;
     private static final int TOKENS_PER_FIXED_ADDRESS = 3;
 
-    /** The maximum number of join tokens per run, beyond which the cluster forgets old ones and checks would fail. */
+    /** The maximum number of join tokens per run. With more, the cluster would evict old ones and fail the checks. */
     private static final int MAX_TOKENS = 9_000;
 
-    /** The number of commands after which a request ID may be evicted, so that a retry would count as a new request. */
+    /** The number of recent commands for which the cluster is assumed to deduplicate retries. */
     private static final long DEDUPLICATION_WINDOW = 15_000;
 
-    /** A write that has no response yet, with the highest state revision known when it was first sent. */
+    /**
+     * A write request that has no response yet. {@code revision} is the highest state revision known when the request
+     * was first sent.
+     */
     private record PendingOperation(ChaosWriteOperation operation, long invoked, long revision) {}
 
     private final ChaosCluster cluster;
-    private final HistoryRecorder recorder;
+    private final ChaosHistoryRecorder recorder;
     private final WriteOutageTracker outages;
     private final RetryingApiClient apiClient;
     private final long seed;
@@ -75,7 +78,7 @@ final class ChaosWorkload {
 
     ChaosWorkload(
             ChaosCluster cluster,
-            HistoryRecorder recorder,
+            ChaosHistoryRecorder recorder,
             WriteOutageTracker outages,
             long seed,
             Duration plannedDuration,
@@ -307,7 +310,7 @@ final class ChaosWorkload {
         }
     }
 
-    /** Reads one object through the list endpoint, because only lists say whether a quorum confirmed them. */
+    /** Reads one object through the list endpoint. Only list responses say whether they may be stale. */
     private RequestOutcome listOne(FabricNode host, String resource, String id) {
         String cursor = id.substring(0, id.length() - 1);
         return apiClient.sendOnce(

@@ -3,7 +3,7 @@ package io.wgfabric.scale.chaos;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
 
-/** A write in the chaos test workload, which builds its request and records the outcome for later checks. */
+/** A write operation in the chaos test workload. It builds its request and records the outcome for later checks. */
 interface ChaosWriteOperation {
     ApiRequest request();
 
@@ -14,11 +14,11 @@ interface ChaosWriteOperation {
         return requestId();
     }
 
-    /** Returns the part of a response that must be the same on every retry, or "" if there is none. */
+    /** Returns the part of a response that must be the same on every retry. Empty if there is no such part. */
     String idempotentResult(ApiResponse response);
 
-    void recordResponse(HistoryRecorder recorder, long invoked, long returned, ApiResponse response);
+    void recordResponse(ChaosHistoryRecorder recorder, long invoked, long returned, ApiResponse response);
 
-    /** Records that the request will not be retried, so it may take effect later or never. */
-    void recordIndeterminate(HistoryRecorder recorder, long invoked);
+    /** Records that the request's outcome is unknown. It will not be retried, and may take effect later or never. */
+    void recordIndeterminate(ChaosHistoryRecorder recorder, long invoked);
 }

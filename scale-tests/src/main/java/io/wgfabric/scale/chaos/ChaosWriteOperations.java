@@ -11,8 +11,8 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
-import io.wgfabric.scale.chaos.HistoryRecorder.AdmittedNode;
-import io.wgfabric.scale.chaos.HistoryRecorder.CreatedToken;
+import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
+import io.wgfabric.scale.chaos.ChaosHistoryRecorder.CreatedToken;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
 import io.wgfabric.simulation.history.AddressLeaseModel;
@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** The API writes that chaos test clients send: creating and revoking tokens, and joining and changing nodes. */
+/** The API write operations that chaos test clients send. They create and revoke tokens, and join and change nodes. */
 final class ChaosWriteOperations {
     private ChaosWriteOperations() {}
 
@@ -58,7 +58,7 @@ final class ChaosWriteOperations {
         }
 
         @Override
-        public void recordResponse(HistoryRecorder recorder, long invoked, long returned, ApiResponse response) {
+        public void recordResponse(ChaosHistoryRecorder recorder, long invoked, long returned, ApiResponse response) {
             if (response.ok()) {
                 String id = response.body().path("id").asString("");
                 String text = response.body().path("token").asString("");
@@ -72,7 +72,7 @@ final class ChaosWriteOperations {
         }
 
         @Override
-        public void recordIndeterminate(HistoryRecorder recorder, long invoked) {
+        public void recordIndeterminate(ChaosHistoryRecorder recorder, long invoked) {
             recorder.tokenHistories.add(
                     requestId, RecordedOperation.indeterminate("create", invoked, new JoinTokenModel.Create(uses)));
         }
@@ -100,7 +100,7 @@ final class ChaosWriteOperations {
             return Base64.getEncoder().encodeToString(bytes);
         }
 
-        /** Returns the ID under which the audit log records this join, derived as in {@code NodeJoinService}. */
+        /** Returns this join's request ID in the audit log. It is derived as in {@code NodeJoinService}. */
         @Override
         public String auditRequestId() {
             byte[] id = requestId.getBytes(StandardCharsets.UTF_8);
@@ -122,7 +122,7 @@ final class ChaosWriteOperations {
         }
 
         @Override
-        public void recordResponse(HistoryRecorder recorder, long invoked, long returned, ApiResponse response) {
+        public void recordResponse(ChaosHistoryRecorder recorder, long invoked, long returned, ApiResponse response) {
             JoinTokenModel.Response tokenResponse = tokenResponse(response);
             if (tokenResponse == null) {
                 recorder.recordViolation("join was unexpectedly rejected: " + response);
@@ -150,7 +150,7 @@ final class ChaosWriteOperations {
             }
         }
 
-        private void recordJoinedNode(HistoryRecorder recorder, ApiResponse response) {
+        private void recordJoinedNode(ChaosHistoryRecorder recorder, ApiResponse response) {
             String id = response.body().path("node").path("id").asString("");
             String address =
                     response.body().path("node").path("addresses").path(0).asString("");
@@ -175,7 +175,7 @@ final class ChaosWriteOperations {
         }
 
         @Override
-        public void recordIndeterminate(HistoryRecorder recorder, long invoked) {
+        public void recordIndeterminate(ChaosHistoryRecorder recorder, long invoked) {
             recorder.tokenHistories.add(
                     token.key(),
                     RecordedOperation.indeterminate(requestId, invoked, new JoinTokenModel.Use(requestId)));
@@ -200,7 +200,7 @@ final class ChaosWriteOperations {
         }
 
         @Override
-        public void recordResponse(HistoryRecorder recorder, long invoked, long returned, ApiResponse response) {
+        public void recordResponse(ChaosHistoryRecorder recorder, long invoked, long returned, ApiResponse response) {
             if (!response.ok() && !response.problemType().equals("token-unknown")) {
                 recorder.recordViolation("token revocation was unexpectedly rejected: " + response);
                 return;
@@ -213,7 +213,7 @@ final class ChaosWriteOperations {
         }
 
         @Override
-        public void recordIndeterminate(HistoryRecorder recorder, long invoked) {
+        public void recordIndeterminate(ChaosHistoryRecorder recorder, long invoked) {
             recorder.tokenHistories.add(
                     token.key(), RecordedOperation.indeterminate("revoke", invoked, new JoinTokenModel.Revoke()));
         }
@@ -233,7 +233,10 @@ final class ChaosWriteOperations {
             };
         }
 
-        /** Returns whether a quarantine or release found the node removed, which says nothing about the change. */
+        /**
+         * Returns whether the response is a "node not found" error. Such an error leaves the outcome of a quarantine or
+         * release unknown.
+         */
         private boolean reflectsCurrentState(ApiResponse response) {
             return action != REMOVE && response.problemType().equals("node-unknown");
         }
@@ -247,7 +250,7 @@ final class ChaosWriteOperations {
         }
 
         @Override
-        public void recordResponse(HistoryRecorder recorder, long invoked, long returned, ApiResponse response) {
+        public void recordResponse(ChaosHistoryRecorder recorder, long invoked, long returned, ApiResponse response) {
             if (reflectsCurrentState(response)) {
                 // Whether or not the change was committed, the node no longer existed when the response was built.
                 recorder.nodeHistories.add(
@@ -284,7 +287,7 @@ final class ChaosWriteOperations {
         }
 
         @Override
-        public void recordIndeterminate(HistoryRecorder recorder, long invoked) {
+        public void recordIndeterminate(ChaosHistoryRecorder recorder, long invoked) {
             recorder.nodeHistories.add(node.name(), RecordedOperation.indeterminate(action.name(), invoked, action));
             if (action == REMOVE && node.token().address() != null) {
                 recorder.addressHistories.add(

@@ -29,7 +29,7 @@ final class DiskFaultScenarios {
         this.cluster = harness.cluster;
     }
 
-    /** Fills a manager's disk, checks that the manager halts, then frees the space and restarts it. */
+    /** Tests that a manager halts when its disk is full. Then frees the space and restarts the manager. */
     String injectDiskFull(boolean onLeader) {
         FabricNode host = cluster.selectVictim(onLeader);
         host.local().logEvent("Injecting fault: disk full");
@@ -40,7 +40,9 @@ final class DiskFaultScenarios {
         return "disk full on " + (onLeader ? "leader " : "follower ") + host;
     }
 
-    /** Makes a manager's disk fail, and checks that the manager halts and refuses to start until it is repaired. */
+    /**
+     * Injects a disk failure on one manager. Checks that the manager halts and cannot start until the disk is repaired.
+     */
     String injectDiskFailure(boolean onLeader) {
         FabricNode host = cluster.selectVictim(onLeader);
         host.local().logEvent("Injecting fault: disk failure");

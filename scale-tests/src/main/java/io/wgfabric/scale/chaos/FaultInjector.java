@@ -16,15 +16,17 @@ import java.util.stream.Stream;
 /** Injects process, network and clock faults. Each method returns once its fault is healed. Thread-safe. */
 final class FaultInjector {
 
-    /** Whether to also inject manager address changes and clock jumps of days and decades. */
+    /** Whether to inject rare faults too. These are manager address changes and clock jumps of days or decades. */
     static final boolean RARE_FAULTS = Boolean.getBoolean("chaos.rare");
 
-    /** The offsets by which a manager's clock is shifted, from within the tolerated skew to beyond every expiry. */
+    /** The sizes of the injected clock jumps. They range from a harmless 20 s to decades, which expires everything. */
     private static final List<Duration> CLOCK_JUMPS = RARE_FAULTS
             ? List.of(Duration.ofSeconds(20), Duration.ofSeconds(61), Duration.ofDays(2), Duration.ofDays(50 * 365))
             : List.of(Duration.ofSeconds(20), Duration.ofSeconds(61));
 
-    /** The minimum duration of a long network fault, well beyond the 6 s after which JGroups suspects a member. */
+    /**
+     * The minimum duration of a long network fault. It is well beyond the 6 s after which JGroups suspects a member.
+     */
     private static final int LONG_FAULT_MIN_MILLIS = 12_000;
 
     private static final int LONG_FAULT_MAX_MILLIS = 60_000;
@@ -33,7 +35,7 @@ final class FaultInjector {
     private final ChaosCluster cluster;
     private final int maxLongFaultMillis;
 
-    /** Creates an injector whose network partitions last longer in longer runs, so that TCP backs off further. */
+    /** Creates a fault injector. Longer runs get longer partitions, so that TCP backs off further. */
     FaultInjector(ChaosCluster cluster, Duration runDuration) {
         this.cluster = cluster;
         maxLongFaultMillis = (int) Math.min(
@@ -75,7 +77,7 @@ final class FaultInjector {
         victims.forEach(FabricNode::unpause);
     }
 
-    /** Silently isolates hosts from the whole network, including their clients. */
+    /** Temporarily drops all network traffic of the given hosts. This includes client traffic. */
     void isolate(Set<FabricNode> victims, Random random) {
         victims.forEach(host -> cluster.linkFaults.setIsolated(host.host(), true));
         sleep(longFaultMillis(random));
@@ -101,7 +103,10 @@ final class FaultInjector {
         blockLinks(links.stream().distinct().toList(), 500 + random.nextInt(8_000));
     }
 
-    /** Cuts the link between the target manager and one other manager, while both still reach all the others. */
+    /**
+     * Cuts the network link between two managers. One is the victim, the other is random. Both still reach all the
+     * others.
+     */
     void partitionPair(Set<FabricNode> victims, List<FabricNode> members, boolean longLasting, Random random) {
         FabricNode victim = victims.iterator().next();
         List<FabricNode> others =

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.scale.chaos.HistoryRecorder.AdmittedNode;
-import io.wgfabric.scale.chaos.HistoryRecorder.CreatedToken;
+import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
+import io.wgfabric.scale.chaos.ChaosHistoryRecorder.CreatedToken;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.RestClient;
 import io.wgfabric.simulation.history.AddressLeaseModel;
@@ -25,12 +25,12 @@ final class FinalStateChecker {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ChaosCluster cluster;
-    private final HistoryRecorder recorder;
+    private final ChaosHistoryRecorder recorder;
     private final ChaosWorkload workload;
     private final AuditLogChecker auditChecker;
 
     FinalStateChecker(
-            ChaosCluster cluster, HistoryRecorder recorder, ChaosWorkload workload, AuditLogChecker auditChecker) {
+            ChaosCluster cluster, ChaosHistoryRecorder recorder, ChaosWorkload workload, AuditLogChecker auditChecker) {
         this.cluster = cluster;
         this.recorder = recorder;
         this.workload = workload;
@@ -54,9 +54,9 @@ final class FinalStateChecker {
             workload.recordTokenRead(token, row, invoked, returned);
             int used = row.path("used").asInt(-1);
             if (used != auditChecker.joinCount(token.id()) || used > token.uses()) {
-                recorder.recordViolation("token " + token.id() + " has inconsistent use counts: it allows "
-                        + token.uses() + " uses and reports " + used + " used, and the audit log has "
-                        + auditChecker.joinCount(token.id()) + " joins with it");
+                recorder.recordViolation("token " + token.id() + " has inconsistent use counts:"
+                        + " limit " + token.uses() + ", reported uses " + used
+                        + ", joins in the audit log " + auditChecker.joinCount(token.id()));
             }
         }
         checkNodes(nodes, invoked, returned);
@@ -82,7 +82,7 @@ final class FinalStateChecker {
                 namesByAddress.put(address.asString(""), name);
             });
             if (row.path("role").asString("").equals("peer") && !recorder.nodes.containsKey(name)) {
-                recorder.recordViolation("unexpected node whose join was never acknowledged: " + row);
+                recorder.recordViolation("the cluster lists a peer for which the test saw no successful join: " + row);
             }
         });
         Set<String> fixedAddresses = new HashSet<>();
@@ -118,7 +118,7 @@ final class FinalStateChecker {
         recorder.recordViolation("managers did not converge on one revision: " + revisions);
     }
 
-    /** Returns all items of a resource by ID, from a quorum-confirmed read. */
+    /** Fetches all items of a REST collection, keyed by ID. The read is confirmed by a quorum. */
     private Map<String, JsonNode> listAll(String resource) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {

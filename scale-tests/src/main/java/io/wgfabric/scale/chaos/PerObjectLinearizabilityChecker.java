@@ -11,9 +11,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Checks linearizability separately for each object of one type, such as each token. Thread-safe. */
+/**
+ * Checks the linearizability of each object's history separately. All objects have the same type, such as join tokens.
+ * Thread-safe.
+ */
 final class PerObjectLinearizabilityChecker<S, I, O> {
-    /** The limit on model steps when checking one object. A few hundred are typically needed. */
+    /**
+     * The maximum number of search steps in the linearizability check of one object. A few hundred are typically
+     * needed.
+     */
     private static final long MAX_MODEL_STEPS = 2_000_000;
 
     private final String kind;

@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Injects random, overlapping faults, mostly into a minority of the managers, and heals each after a bounded time. The
- * schedule depends only on the seed and on which manager is leader at each point. Runs from {@link #start} to
+ * Injects random faults into the managers. Faults overlap, mostly affect a minority, and are healed after a bounded
+ * time. The schedule depends only on the seed and on which manager is leader at each point. Runs from {@link #start} to
  * {@link #stop}.
  */
 final class RandomFaultScheduler {
@@ -55,7 +55,7 @@ final class RandomFaultScheduler {
         PAUSE_MAJORITY(true, true),
         CUT_MAJORITY(true, true);
 
-        /** Whether the managers affected by this fault count as unavailable for the quorum. */
+        /** Whether this fault makes the affected managers unavailable. They then do not count toward the quorum. */
         final boolean takesVictimsDown;
 
         final boolean affectsMajority;
@@ -77,7 +77,7 @@ final class RandomFaultScheduler {
     private record ActiveFault(FaultType type, Set<FabricNode> victims) {}
 
     private final ChaosCluster cluster;
-    private final HistoryRecorder recorder;
+    private final ChaosHistoryRecorder recorder;
     private final Random random;
     private final Path logFile;
     private final FaultInjector injector;
@@ -89,7 +89,7 @@ final class RandomFaultScheduler {
     private volatile @Nullable WriteOutageTracker outages;
     private volatile boolean stopped;
 
-    RandomFaultScheduler(ChaosCluster cluster, HistoryRecorder recorder, Duration runDuration, long seed) {
+    RandomFaultScheduler(ChaosCluster cluster, ChaosHistoryRecorder recorder, Duration runDuration, long seed) {
         this.cluster = cluster;
         this.recorder = recorder;
         random = new Random(seed);
@@ -184,7 +184,6 @@ final class RandomFaultScheduler {
         return true;
     }
 
-    /** Releases the permit that keeps membership changes and majority faults from overlapping, if held. */
     private void releaseMembershipPermit(FaultType type) {
         if (type.changesMembership() || type.affectsMajority) {
             membershipPermit.release();
@@ -255,15 +254,15 @@ final class RandomFaultScheduler {
         }
     }
 
-    /** Wipes managers' disks, checks that they then refuse to start, and joins them again as new members. */
+    /** Simulates disk loss on the given managers. Each must then refuse to start, and rejoins as a new member. */
     private void wipeDisks(Set<FabricNode> victims) {
         for (FabricNode host : victims) {
             host.kill();
             TestFiles.deleteRecursively(host.host().dataDirectory());
             host.relaunch();
             if (host.machine().awaitExit() == 0) {
-                recorder.recordViolation(
-                        host + " exited successfully on an empty disk, but should have failed to start");
+                recorder.recordViolation(host
+                        + " should refuse to start after its data directory was deleted, but exited with status 0");
             }
             cluster.remove(host);
             host.wipe();
@@ -302,7 +301,7 @@ final class RandomFaultScheduler {
         }
     }
 
-    /** Removes one manager that has no active fault, because a faulty one might be unable to exit. */
+    /** Removes one healthy manager from the cluster. A manager with an injected fault might be unable to exit. */
     private void decommissionOne() {
         ActiveFault removal;
         synchronized (activeFaults) {

@@ -25,7 +25,7 @@ final class RetryingApiClient {
     /** The result of sending a request: a response, a definite failure, or unknown. */
     sealed interface RequestOutcome {}
 
-    /** A response that accepts or rejects a request. {@code problemType} is the rejection's code, or empty. */
+    /** A definite answer from the API: success or rejection. {@code problemType} is the rejection's code, or empty. */
     record ApiResponse(int status, JsonNode body, String problemType) implements RequestOutcome {
         boolean ok() {
             return status < 300;
@@ -39,9 +39,9 @@ final class RetryingApiClient {
     record IndeterminateOutcome() implements RequestOutcome {}
 
     private final ChaosCluster cluster;
-    private final HistoryRecorder recorder;
+    private final ChaosHistoryRecorder recorder;
 
-    RetryingApiClient(ChaosCluster cluster, HistoryRecorder recorder) {
+    RetryingApiClient(ChaosCluster cluster, ChaosHistoryRecorder recorder) {
         this.cluster = cluster;
         this.recorder = recorder;
     }

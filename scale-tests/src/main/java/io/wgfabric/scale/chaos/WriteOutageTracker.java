@@ -7,13 +7,13 @@ import java.util.Locale;
 import java.util.function.Supplier;
 
 /**
- * Tracks periods in which no client had a write acknowledged, both overall and while a quorum of managers was up and
+ * Tracks periods without successful writes. It tracks them both overall and while a quorum of managers was up and
  * connected. Thread-safe.
  */
 final class WriteOutageTracker {
     private static final int MAX_OUTAGES = 5;
 
-    /** A period without acknowledged writes, which ended {@code atSeconds} after tracking started. */
+    /** A period without acknowledged writes. It ended {@code atSeconds} after tracking started. */
     record Outage(double seconds, double atSeconds, String activeFaults) {}
 
     private final Supplier<String> activeFaults;
@@ -87,7 +87,7 @@ final class WriteOutageTracker {
         return longestSeconds;
     }
 
-    /** Returns the longest outages that occurred while a quorum was available, longest first. */
+    /** Returns the longest write outages, in descending order. Only time with an available quorum counts. */
     synchronized List<Outage> longestWithQuorum() {
         return List.copyOf(longestWithQuorum);
     }

@@ -21,13 +21,13 @@ import java.util.regex.Pattern;
 final class IperfStream implements AutoCloseable {
     static final Duration INTERVAL = Duration.ofMillis(100);
 
-    /** The iperf3 target bit rate, low enough that no packets are dropped for lack of CPU. */
+    /** The iperf3 target bit rate. It is low enough that no packets are dropped for lack of CPU. */
     private static final String RATE = "5M";
 
     private static final Pattern INTERVAL_LINE =
             Pattern.compile("^\\[ *\\d+\\] +([\\d.]+)-([\\d.]+) +sec +([\\d.]+) ([KMG]?)Bytes .*");
 
-    /** The duration that separates iperf3's periodic report lines, which can overrun, from its summary lines. */
+    /** An iperf3 output line that covers at least this many seconds is a summary, not a periodic report. */
     private static final double MAX_INTERVAL_SECONDS = 0.45;
 
     private final List<Process> processes = new ArrayList<>();
@@ -83,9 +83,15 @@ final class IperfStream implements AutoCloseable {
         }
 
         String describe() {
-            String format = "%d intervals of 0.1 s, %.1f Mbit/s, min %.0f KB, %d empty";
             long empty = bytes.stream().filter(count -> count == 0).count();
-            return String.format(Locale.ROOT, format, bytes.size(), megabitsPerSecond(), minBytes() / 1e3, empty);
+            return String.format(
+                    Locale.ROOT,
+                    "%d intervals of 0.1 s: average %.1f Mbit/s, slowest"
+                            + " interval %.0f KB, %d intervals without data",
+                    bytes.size(),
+                    megabitsPerSecond(),
+                    minBytes() / 1e3,
+                    empty);
         }
     }
 

@@ -40,7 +40,10 @@ final class KeyRotationDriver {
         fabric.restClient().sendWithRetry("POST", "/v1/nodes/" + node.name() + "/rotate", null);
     }
 
-    /** Waits until all the nodes have finished rotating and have new keys on both WireGuard interfaces. */
+    /**
+     * Waits until the given nodes have finished their key rotation. Both WireGuard interfaces of each node must have
+     * new keys.
+     */
     Duration awaitCompletion(Map<FabricNode, Set<String>> oldKeys) {
         return Await.until(
                 "the key rotation of " + oldKeys.keySet() + " to complete",
@@ -50,7 +53,7 @@ final class KeyRotationDriver {
                 }));
     }
 
-    /** Waits until each node has replaced the keys of both WireGuard interfaces, even if it is rotating again. */
+    /** Waits until every given node has replaced all of its WireGuard keys, and returns the elapsed time. */
     Duration awaitNewKeys(List<FabricNode> nodes) {
         Map<FabricNode, Set<String>> pending = currentKeys(nodes);
         return Await.until("new keys on " + nodes, Await.DEFAULT_TIMEOUT.multipliedBy(nodes.size()), () -> {
@@ -59,7 +62,7 @@ final class KeyRotationDriver {
         });
     }
 
-    /** Returns whether all of a node's keys have changed, or false if no manager responded. */
+    /** Returns whether all of a node's keys have changed. False if no manager responded. */
     private static boolean hasNewKeys(JsonNode nodeJson, Set<String> oldKeys) {
         return nodeJson.path("keys").isObject()
                 && FabricCluster.publicKeys(nodeJson).stream().noneMatch(oldKeys::contains);
@@ -69,17 +72,17 @@ final class KeyRotationDriver {
         return isIdle(fetchNode(node));
     }
 
-    /** Returns whether a node has no rotation in progress, or false if no manager responded. */
+    /** Returns whether a node has no key rotation in progress. False if no manager responded. */
     private static boolean isIdle(JsonNode nodeJson) {
         return nodeJson.path("keys").isObject() && !nodeJson.hasNonNull("rotation");
     }
 
-    /** Returns a node's JSON from the API, or a missing JSON node if no manager responds. */
+    /** Fetches a node's description from the REST API. Returns Jackson's {@code MissingNode} if no manager responds. */
     JsonNode fetchNode(FabricNode node) {
         return fabric.restClient().get("/v1/nodes/" + node);
     }
 
-    /** Returns a node's rotation phase, or an empty string if it is not rotating or no manager responds. */
+    /** Returns a node's key rotation phase. Empty if the node is not rotating or no manager responds. */
     String phase(FabricNode node) {
         return fetchNode(node).path("rotation").asString("");
     }

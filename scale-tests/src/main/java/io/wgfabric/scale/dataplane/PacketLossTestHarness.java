@@ -6,7 +6,7 @@ import io.wgfabric.scale.report.LatencyTarget;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.DebianPackages;
+import io.wgfabric.simulation.machine.DebianPackageInstaller;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,7 +44,7 @@ final class PacketLossTestHarness {
     }
 
     /**
-     * The packet loss and TCP stalls measured during a test action and an undisturbed control period.
+     * The packet loss and TCP stalls measured during a test. Includes an undisturbed control period for comparison.
      *
      * @param excludedNodes nodes that were deliberately made unreachable, whose losses are ignored
      */
@@ -78,7 +78,7 @@ final class PacketLossTestHarness {
             return violations;
         }
 
-        /** Checks the longest TCP stall against its target, unless a socket buffer overflow forced a retransmission. */
+        /** Checks that the longest pause in the TCP stream is short enough. Skipped if a socket buffer overflowed. */
         void checkStall(String name) {
             if (drops.count(tcpPair.first()) + drops.count(tcpPair.second()) == 0) {
                 LatencyTarget.check(
@@ -89,14 +89,18 @@ final class PacketLossTestHarness {
         }
 
         String describe() {
-            String stalls = "Longest TCP stall: %.0f ms; control period: %.0f ms%n";
-            return UdpTrafficDriver.table(flows) + String.format(Locale.ROOT, stalls, stallMillis, controlStallMillis)
+            String stalls = String.format(
+                    Locale.ROOT,
+                    "Longest TCP stall: %.0f ms during the tested action, %.0f ms without it%n",
+                    stallMillis,
+                    controlStallMillis);
+            return UdpTrafficDriver.table(flows) + stalls
                     + "iperf3 during action:  " + during.describe() + "\niperf3 control period: " + control.describe()
                     + "\n" + drops;
         }
     }
 
-    /** Runs an action under UDP and TCP traffic, and reports the measurements and the text that the action returns. */
+    /** Measures UDP and TCP traffic while an action runs. Reports the measurements with the action's result text. */
     TrafficResult runDuring(
             String name,
             List<NodePair> pairs,
@@ -129,12 +133,12 @@ final class PacketLossTestHarness {
     }
 
     /**
-     * Returns a cluster of three managers and four peers that is shared by all suites and lives as long as this
+     * Returns the test cluster that all suites share. It has three managers and four peers, and lives as long as this
      * process. Each suite must leave all nodes running and no key rotation in progress.
      */
     static synchronized FabricCluster sharedCluster() {
         if (sharedCluster == null) {
-            DebianPackages.ensureInstalled(Map.of("iperf3", "iperf3", "nft", "nftables"), System.out::println);
+            DebianPackageInstaller.ensureInstalled(Map.of("iperf3", "iperf3", "nft", "nftables"), System.out::println);
             sharedCluster = FabricCluster.of(3, 4)
                     .withEngine(FabricCluster.Engine.NETNS)
                     .start();

@@ -26,7 +26,10 @@ final class TcpStallProbeMain {
 
     private TcpStallProbeMain() {}
 
-    /** Runs the TCP sender if the receiver's address is given as an argument, and the receiver otherwise. */
+    /**
+     * Runs one end of the TCP connection. With the receiver's address as an argument, it is the sender. Without
+     * arguments, it is the receiver.
+     */
     public static void main(String[] arguments) throws IOException {
         if (arguments.length > 0) {
             send(arguments[0]);
@@ -47,7 +50,10 @@ final class TcpStallProbeMain {
         }
     }
 
-    /** Replies to each input line with the longest stall since the previous line, in milliseconds. */
+    /**
+     * Runs the receiving end of the TCP stall probe. For each line on standard input, prints the longest stall since
+     * the previous line, in milliseconds.
+     */
     private void receive() throws IOException {
         try (ServerSocket server = new ServerSocket(PORT)) {
             System.out.println("ready");

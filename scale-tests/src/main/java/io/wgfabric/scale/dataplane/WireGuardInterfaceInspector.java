@@ -50,7 +50,10 @@ final class WireGuardInterfaceInspector {
         return node.host().interfaces().stream().anyMatch(candidate -> NAMES.contains(candidate.name()));
     }
 
-    /** Returns the PSKs on the main interface by peer public key, omitting peers without one. */
+    /**
+     * Returns a node's pre-shared keys, keyed by peer public key. Reads only the main interface and omits peers without
+     * a PSK.
+     */
     static Map<String, String> presharedKeys(FabricNode node) {
         Map<String, String> keys = new HashMap<>();
         String output = node.host()

@@ -136,7 +136,7 @@ final class HtmlReportRenderer {
             HtmlBuilder summary = new HtmlBuilder();
             boolean allReachable = matrix.failureCount() == 0;
             String text = (allReachable ? "✓ " : "✗ ") + format(matrix.pairCount() - matrix.failureCount()) + " of "
-                    + format(matrix.pairCount()) + " directed pairs of "
+                    + format(matrix.pairCount()) + " source-destination pairs are reachable among "
                     + matrix.names().size() + " nodes";
             summary.textElement("p", text, "class", allReachable ? "passed" : "failed");
             summary.open("div", "class", "legend");

@@ -5,7 +5,7 @@ final class HtmlTableBuilder {
     private final HtmlBuilder out = new HtmlBuilder().open("table");
     private final String[] headings;
 
-    /** Starts a table with the given column headings, or none for name-value rows. */
+    /** Starts an HTML table with the given column headings. Pass no headings for a table of name-value rows. */
     HtmlTableBuilder(String... headings) {
         this.headings = headings.clone();
         if (headings.length > 0) {

@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Renders result tables as an HTML page, with a bar under each number that is scaled to its column's maximum. */
+/** Renders result tables as an HTML page. Each number gets a bar, scaled to its column's maximum. */
 public final class HtmlTablePage {
     private static final Pattern NUMBER = Pattern.compile("^-?[0-9][0-9,]*(\\.[0-9]+)?");
     private static final double PERCENT = 100;
@@ -31,7 +31,10 @@ public final class HtmlTablePage {
         return HtmlReportRenderer.document(title, out.toString());
     }
 
-    /** Appends a table cell with a bar scaled to {@code columnMax}, or without a bar if that is 0. */
+    /**
+     * Appends a table cell that shows its value as a bar. {@code columnMax} is the value of a full bar; 0 omits the
+     * bar.
+     */
     private static void appendCell(HtmlBuilder out, String text, double columnMax) {
         out.open("td").text(text);
         double value = parseLeadingNumber(text);

@@ -69,7 +69,7 @@ public final class LoadTestReport {
         reachability.put(phase, matrix);
     }
 
-    /** Adds a key metric to the top of the HTML report, which has room for about five. */
+    /** Adds a headline metric to the top of the HTML report. About five fit there. */
     public synchronized void addHeadline(String name, double value, String unit) {
         headlines.add(ReportEntry.of("", name, value, unit));
     }
@@ -88,8 +88,8 @@ public final class LoadTestReport {
     }
 
     /**
-     * Writes {@value #SUMMARY_FILE}, {@value #HTML_FILE} and one {@code .hgrm} file per series (HdrHistogram's text
-     * format, in milliseconds).
+     * Writes the report files to a directory. These are {@value #SUMMARY_FILE}, {@value #HTML_FILE} and one {@code
+     * .hgrm} file per series (HdrHistogram's text format, in milliseconds).
      *
      * @return the path of the HTML report
      * @throws IOException if the directory cannot be created or written

@@ -49,7 +49,7 @@ final class NumberFormats {
         return format(micros / unit.micros()) + " " + unit.symbol();
     }
 
-    /** Formats a number as an integer with thousands separators from 100 upward, and with three digits below that. */
+    /** Formats a number for a report, such as {@code 1.23}, {@code 12.3} or {@code 1,234}. */
     static String format(double value) {
         double magnitude = Math.abs(value);
         if (magnitude >= ROUNDS_TO_HUNDRED || value == Math.rint(value)) {
@@ -58,7 +58,7 @@ final class NumberFormats {
         return String.format(Locale.ROOT, magnitude >= ROUNDS_TO_TEN ? "%.1f" : "%.2f", value);
     }
 
-    /** Rounds to three decimal places, beyond which timing measurements are noise. */
+    /** Rounds to three decimal places. Further digits of a timing measurement are noise. */
     static double roundToThousandths(double value) {
         return Math.rint(value * MICROS_PER_MILLI) / MICROS_PER_MILLI;
     }

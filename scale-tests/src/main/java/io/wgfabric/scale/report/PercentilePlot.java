@@ -9,7 +9,7 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramIterationValue;
 
 /**
- * Plots latency by percentile in HdrHistogram style, with 90%, 99%, 99.9% and so on evenly spaced. The axis ends at the
+ * Plots latency by percentile. As in HdrHistogram, 90%, 99%, 99.9% and so on are evenly spaced. The axis ends at the
  * highest percentile that the sample count can resolve, which is the maximum.
  */
 final class PercentilePlot {
@@ -79,7 +79,7 @@ final class PercentilePlot {
         out.emptyElement("path", "class", "line c0", "d", path);
     }
 
-    /** Draws labeled points for selected percentiles, omitting those whose label would overlap another. */
+    /** Draws labeled points for selected percentiles. Skips a point if its label would overlap another. */
     private static void drawPoints(
             HtmlBuilder out, Histogram histogram, PlotAxis axis, NumberFormats.DisplayTimeUnit unit, double maxNines) {
         List<Double> usedPositions = new ArrayList<>();

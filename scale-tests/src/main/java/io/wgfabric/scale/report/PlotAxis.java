@@ -31,7 +31,7 @@ record PlotAxis(double end, double step) {
         return ticks;
     }
 
-    /** Formats a tick label with as many decimal places as the step needs. */
+    /** Formats the label of an axis tick. The tick spacing determines the number of decimal places. */
     String label(double tick) {
         int digits = (int) Math.max(0, Math.ceil(-Math.log10(step) - 1e-9));
         boolean needsExtraDigit =

@@ -6,7 +6,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Which nodes could not reach which others, with one row of unreachable nodes per name. Immutable. */
+/**
+ * A matrix of the failed connections between nodes. Each row holds the nodes that one node could not reach. Immutable.
+ */
 public record ReachabilityMatrix(List<String> names, List<BitSet> unreachable) {
 
     /** Builds a matrix in which every pair is reachable unless marked otherwise. */

@@ -83,7 +83,7 @@ final class ReachabilityPlot {
                 + HtmlBuilder.formatCoordinate(x2) + " " + HtmlBuilder.formatCoordinate(y2);
     }
 
-    /** Draws the unreachable pairs of nodes, merging adjacent cells of a row into one rectangle. */
+    /** Draws the matrix cells of node pairs that cannot reach each other. Adjacent cells of a row share a rectangle. */
     private void drawFailures(HtmlBuilder out) {
         for (int row = 0; row < nodeCount; row++) {
             int from = matrix.unreachable().get(row).nextSetBit(0);

@@ -10,7 +10,10 @@ import java.util.Objects;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** The contents of {@value LoadTestReport#SUMMARY_FILE}. The name of each numeric field ends in its unit. */
+/**
+ * The JSON summary of a load test report. It is stored in {@value LoadTestReport#SUMMARY_FILE}. The name of each
+ * numeric field ends in its unit.
+ */
 record ReportSummary(
         String title,
         Instant started,
@@ -21,7 +24,7 @@ record ReportSummary(
         List<ReachabilitySummary> reachability,
         List<SummaryEntry> entries) {
 
-    /** The percentiles of one latency histogram, and the name of the file that holds all of it. */
+    /** The percentiles of one latency histogram. {@code file} names the file that holds the full histogram. */
     record LatencySummary(
             String name,
             long count,
@@ -32,7 +35,10 @@ record ReportSummary(
             double maxMillis,
             String file) {}
 
-    /** How many nodes reached a startup milestone, such as joining, and when the first and last did. */
+    /**
+     * Statistics for one startup milestone, such as joining. They give the number of nodes that reached it, and the
+     * first and last times.
+     */
     record MilestoneSummary(String kind, int count, double firstSeconds, double lastSeconds) {}
 
     record EventMarker(double atSeconds, String kind, String node) {}

@@ -21,7 +21,7 @@ final class TimelinePlot {
     private static final int MAX_Y_TICKS = 5;
     private static final int MAX_X_TICKS = 10;
 
-    /** A marker's label in one of the rows above the plot. Row -1 means that the label does not fit and is hidden. */
+    /** The position of an event's label above the plot. Row -1 means that the label does not fit and is hidden. */
     private record MarkerLabel(NodeTimelineEvent marker, double x, int row, boolean leftOfMarker) {}
 
     private final ReportSnapshot report;
@@ -44,7 +44,7 @@ final class TimelinePlot {
         return new TimelinePlot(report).draw();
     }
 
-    /** Places each label in the first row where it does not overlap the previous one. */
+    /** Arranges the event labels in rows to avoid overlaps. Each label takes the first row with room. */
     private List<MarkerLabel> layOutLabels() {
         double[] rowEnds = new double[MAX_MARKER_ROWS];
         List<MarkerLabel> placed = new ArrayList<>();
@@ -91,7 +91,7 @@ final class TimelinePlot {
         return out.close().toString();
     }
 
-    /** Returns the milestones that at least one node reached, in the order of their curve colors. */
+    /** Returns the milestone event types that at least one node reached. Their order determines the curve colors. */
     static List<NodeTimelineEvent.EventType> milestoneTypes(ReportSnapshot report) {
         return Stream.of(NodeTimelineEvent.EventType.values())
                 .filter(type -> type.isMilestone() && !report.milestones(type).isEmpty())

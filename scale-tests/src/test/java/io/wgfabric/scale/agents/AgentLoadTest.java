@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Load test in which many simulated agents join three managers, receive changes, stay idle and reconnect after manager
- * crashes. The managers are separate processes with the launcher's JVM options; the agents run in this process. The
- * results are written to {@code target/agents-COUNT/report.html}, even if the test fails.
+ * Load-tests three managers with many simulated agents. The agents join, receive changes, stay idle and reconnect after
+ * manager crashes. The managers are separate processes with the launcher's JVM options; the agents run in this process.
+ * The results are written to {@code target/agents-COUNT/report.html}, even if the test fails.
  *
  * <ul>
  *   <li>{@code -Dfabric.agents=100}: number of agents
@@ -47,7 +47,7 @@ final class AgentLoadTest {
     private final LoadTestReport report =
             new LoadTestReport(MANAGERS + " managers and " + agentCount + " simulated agents");
 
-    /** Installs native cryptography, as managers do, so that this process leaves more CPU time to them. */
+    /** Installs the native crypto provider to save CPU time. This leaves more for the manager processes. */
     @BeforeAll
     static void useNativeCrypto() {
         NativeCryptoInstaller.install();
@@ -102,14 +102,17 @@ final class AgentLoadTest {
             return new CpuSample(cpu, Duration.ofNanos(System.nanoTime() - startNanos));
         }
 
-        /** Returns the CPU time in excess of what idle managers would have used in the same interval. */
+        /** Returns the CPU time used above the idle baseline. The baseline is scaled to this sample's duration. */
         Duration excessOver(CpuSample idle) {
             double idleRate = (double) idle.cpu.toNanos() / idle.elapsed.toNanos();
             return cpu.minus(Duration.ofNanos((long) (idleRate * elapsed.toNanos())));
         }
     }
 
-    /** Makes changes through each manager in turn, waiting for every agent to receive one before making the next. */
+    /**
+     * Publishes a series of node endpoint changes. It uses each manager in turn, and waits until every agent has
+     * received a change before making the next.
+     */
     private CpuSample publishChanges(SimulatedAgentFleet fleet, FabricCluster cluster) throws IOException {
         List<String> apis = cluster.apiAddresses();
         LatencySeries acknowledged = report.series("change: request to acknowledgment");
@@ -124,7 +127,7 @@ final class AgentLoadTest {
         return CpuSample.since(before, ResourceUsage.of(processes), start);
     }
 
-    /** Returns the manager processes, followed by this process, which simulates all agents. */
+    /** Returns the processes to measure. The managers come first. The last is this JVM, which simulates all agents. */
     private static List<ProcessHandle> processes(FabricCluster cluster) {
         List<ProcessHandle> processes = new ArrayList<>(ResourceUsage.managerProcesses(cluster));
         processes.add(ProcessHandle.current());
@@ -166,7 +169,7 @@ final class AgentLoadTest {
         return CpuSample.since(before, after, start);
     }
 
-    /** Kills the given managers, restarts them immediately and checks that a change reaches every agent. */
+    /** Kills and immediately restarts the given managers. Then checks that a change reaches every agent. */
     private void killAndRestart(SimulatedAgentFleet fleet, FabricCluster cluster, String scenario, List<Integer> killed)
             throws InterruptedException {
         long openedBefore = fleet.counters().streamAttempts.sum();

@@ -28,8 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Measures how each kind of denial-of-service attacker affects legitimate requests, joins and a rotation of the netmap
- * signing key. The results are printed and written to {@code target/dos/attackers.txt}.
+ * Measures how denial-of-service attacks affect legitimate clients. For each kind of attacker, it covers requests,
+ * joins and a rotation of the netmap signing key. The results are printed and written to {@code
+ * target/dos/attackers.txt}.
  */
 @Tag("dos")
 final class DosAttackImpactTest {
@@ -99,7 +100,7 @@ final class DosAttackImpactTest {
         }
     }
 
-    /** Measures how well legitimate clients are served during an attack and returns the results as table cells. */
+    /** Measures the service that legitimate clients get during an attack. Returns the results as table cells. */
     private static List<String> measure(FabricCluster cluster, String attacker) {
         ControlPlaneClient admin = cluster.adminClient();
         String token = cluster.createToken(Role.PEER, 0).text();

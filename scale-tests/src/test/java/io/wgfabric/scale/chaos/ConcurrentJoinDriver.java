@@ -10,7 +10,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.wire.JoinRequest;
@@ -48,7 +48,7 @@ final class ConcurrentJoinDriver {
     private final Runnable fault;
     private final AtomicInteger steps = new AtomicInteger();
 
-    /** Creates a driver that injects {@code fault} once started plus finished joins reach {@code triggerStep}. */
+    /** Creates a driver that runs {@code fault} at step {@code triggerStep}. Each join's start and end is a step. */
     ConcurrentJoinDriver(List<ControlPlaneClient> managers, int triggerStep, Runnable fault) {
         this.managers = managers;
         this.triggerStep = triggerStep;
@@ -95,7 +95,7 @@ final class ConcurrentJoinDriver {
         }
     }
 
-    /** Retries the same request on each manager in turn until one accepts or rejects it. */
+    /** Sends a join request until a manager accepts or rejects it. Each retry goes to the next manager. */
     private JoinResult join(JoinRequest request, String auditRequestId, int nodeIndex) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         int indeterminateAttempts = 0;
@@ -123,7 +123,7 @@ final class ConcurrentJoinDriver {
                 token,
                 Role.PEER,
                 null,
-                new NodeKeys(newKey(), newKey()),
+                new NodePublicKeys(newKey(), newKey()),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
                 null,
                 Certificates.createCsr(keyPair));
@@ -135,7 +135,7 @@ final class ConcurrentJoinDriver {
         return PublicKey.of(bytes);
     }
 
-    /** Returns the request ID as it appears in the audit log, where managers bind it to the caller's public key. */
+    /** Returns the audit log's request ID for a join. It is a hash of the client's request ID and public key. */
     private static String auditRequestId(JoinRequest request, KeyPair keyPair) {
         Bytes digest = Bytes.sha256(
                 request.request().text().getBytes(StandardCharsets.UTF_8),

@@ -44,10 +44,10 @@ class SingleUseTokenTest {
     private static final int JOINS = 200;
     private static final int MANAGERS = 3;
 
-    /** For each round, the number of started plus finished joins (at most 400) at which the leader is killed. */
+    /** When to kill the leader in each test round. Each value is a count of join starts and ends, out of 400. */
     private static final int[] KILL_STEPS = {210, 100, 150, 190, 201, 202, 205, 225, 250, 300};
 
-    /** The number of joins with a forged token, which the audit log only counts. */
+    /** The number of joins with a forged token. The audit log records only their total. */
     private static final int FORGED_JOINS = 20;
 
     private static final Pattern REJECTION_COUNT = Pattern.compile("rejected (\\d+) times: token-malformed");
@@ -148,7 +148,7 @@ class SingleUseTokenTest {
         assertEquals(expected, actual, round);
     }
 
-    /** Sends joins with a forged token to a follower, because the killed leader would lose its rejection count. */
+    /** Sends joins with a forged token. They go to a follower, whose rejection count survives the leader's crash. */
     private void joinWithForgedToken(FabricNode leader, String token) throws IOException {
         FabricNode survivor = cluster.managers().stream()
                 .filter(manager -> manager != leader)
@@ -164,7 +164,7 @@ class SingleUseTokenTest {
         }
     }
 
-    /** Returns the total number of rejections in the audit log, which aggregates many of them into one entry. */
+    /** Returns the total number of rejected joins in the audit log. One entry can cover many rejections. */
     private long countRejections(long cursor) {
         long sum = 0;
         for (JsonNode entry : auditEntries(true, cursor)) {

@@ -135,7 +135,7 @@ public enum CoexistingSoftware {
             until ping -c 1 -W 1 172.30.3.1; do :; done
             """),
 
-    /** The strongSwan IPsec VPN, with userspace ESP because not every test kernel supports ESP. */
+    /** The strongSwan IPsec VPN. It uses userspace ESP, because not every test kernel supports ESP. */
     STRONGSWAN(
             "strongSwan full tunnel",
             List.of("ipsec", "/usr/lib/ipsec/charon"),
@@ -269,17 +269,25 @@ public enum CoexistingSoftware {
         return splitWords(configFiles);
     }
 
-    /** Returns whether the server runs at the other end of the host's link, like a home router. */
+    /**
+     * Returns whether this software's server must be on the same link as the tested host. An example is the DHCP server
+     * of a home router.
+     */
     boolean serverIsOnLink() {
         return this == DHCLIENT;
     }
 
-    /** Returns whether this is a firewall deliberately set to block traffic. The agent only reports such a firewall. */
+    /**
+     * Returns whether this software is a firewall configured to block traffic. The agent only reports such a firewall.
+     */
     boolean blocksTraffic() {
         return this == UFW || this == NFTABLES_CLOSED;
     }
 
-    /** Writes the scripts for test harnesses outside Java: {@code NAME.server}, to be run first, and {@code NAME}. */
+    /**
+     * Writes the setup scripts of all third-party programs to a directory. Non-Java tests use them. Run {@code
+     * NAME.server} before {@code NAME}.
+     */
     public static void writeScripts(Path directory) {
         for (CoexistingSoftware software : values()) {
             TestFiles.write(directory.resolve(software.name()), software.script);

@@ -15,7 +15,7 @@ import io.wgfabric.simulation.cluster.RestClient;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,7 +71,9 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
                 "cleartext counters must detect unencrypted packets");
     }
 
-    /** Returns the third-party software to test: all of it, or a subset such as {@code -Dneighbours=UFW,DOCKER}. */
+    /**
+     * Returns the third-party software to test. The default is all; {@code -Dneighbours=UFW,DOCKER} selects a subset.
+     */
     static Stream<CoexistingSoftware> selectedSoftware() {
         String selection = System.getProperty("neighbours");
         return selection == null
@@ -83,7 +85,8 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
     @MethodSource("selectedSoftware")
     void causesNoSilentOutageOrCleartextLeak(CoexistingSoftware software) {
         software.programs()
-                .forEach(program -> assertTrue(ExternalCommands.isInstalled(program), program + " is not installed"));
+                .forEach(program ->
+                        assertTrue(ExternalCommandRunner.isInstalled(program), program + " is not installed"));
         int index = cluster.peers().size();
         NamespaceHost host = addHost("b" + index);
         software.configFiles()
@@ -152,7 +155,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
         FabricNode second = cluster.createNode(Role.PEER, addHost("second"));
         String script = "mount --bind $0 /run/wireguard && exec \"$@\"";
         Path sockets = observer.host().socketDirectory();
-        second.host().setWrapper(ExternalCommands.args("sh", "-c", script, sockets));
+        second.host().setWrapper(ExternalCommandRunner.args("sh", "-c", script, sockets));
         JoinToken token = cluster.createToken(Role.PEER, 1);
         second.launch(token);
         if (network.kernelHasWireGuard()) {
@@ -176,7 +179,10 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
                 .forEach(node -> node.host().powerOff());
     }
 
-    /** Returns whether the targets respond in time to both ping and TCP, because many firewalls allow only ping. */
+    /**
+     * Returns whether the targets become reachable in time. Tests both ping and TCP, because many firewalls allow only
+     * ping.
+     */
     private boolean becomesReachable(Address... targets) {
         return Await.poll(
                 RECOVERY_TIMEOUT,

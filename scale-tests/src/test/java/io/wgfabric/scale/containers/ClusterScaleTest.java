@@ -13,7 +13,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinTimings;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.MeshReachability;
-import io.wgfabric.simulation.lab.LabScenarios;
+import io.wgfabric.simulation.lab.DemoClusterScenarios;
 import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.IOException;
@@ -53,7 +53,7 @@ final class ClusterScaleTest {
     private static final Duration IDLE_DURATION = Duration.ofSeconds(Integer.getInteger("fabric.rest", 60));
     private static final Path OUTPUT_DIRECTORY = Path.of("target", "scale");
 
-    /** The number of times that one-off events are repeated, so that the report has several samples of each. */
+    /** The number of repetitions of each measured event. This gives the report several samples of each. */
     private static final int REPEATS = 3;
 
     private final LoadTestReport report = new LoadTestReport(MANAGERS + " managers and " + PEERS
@@ -93,7 +93,7 @@ final class ClusterScaleTest {
         report.addEntry("times", "all pairs probed after the joins", seconds(mesh.elapsed()), "s");
     }
 
-    /** Adds a peer's join timings, measured by its own clock, to the report. */
+    /** Adds a peer's join timings to the report. They are measured by the peer's clock. */
     private void recordJoin(String label, FabricNode peer) {
         JoinTimings times = peer.joinTimings();
         Duration start = Duration.between(startTime, peer.startTime());
@@ -143,7 +143,7 @@ final class ClusterScaleTest {
     void peersJoinWhileLeaderIsDown() {
         FabricNode source = cluster.peers().get(0);
         FabricNode target = cluster.peers().get(1);
-        try (ContinuousPing pings = LabScenarios.startTraffic(source, target)) {
+        try (ContinuousPing pings = DemoClusterScenarios.startTraffic(source, target)) {
             pings.awaitReplies(1);
             Duration start = report.elapsed();
             cluster.createToken(Role.PEER, 1);
@@ -168,7 +168,7 @@ final class ClusterScaleTest {
         }
     }
 
-    /** Kills the leader and returns it once another manager has issued a token. */
+    /** Kills the Raft leader. Returns the killed node once another manager has issued a token. */
     private FabricNode killLeader() {
         FabricNode leader = cluster.leader();
         leader.kill();
@@ -209,7 +209,7 @@ final class ClusterScaleTest {
     void keyRotationLosesNoPackets() {
         FabricNode target = cluster.peers().get(REPEATS);
         for (FabricNode rotated : cluster.peers().subList(0, REPEATS)) {
-            try (ContinuousPing pings = LabScenarios.startTraffic(rotated, target)) {
+            try (ContinuousPing pings = DemoClusterScenarios.startTraffic(rotated, target)) {
                 pings.awaitReplies(1);
                 long start = System.nanoTime();
                 report.recordEvent(EventType.ROTATED, rotated.name());

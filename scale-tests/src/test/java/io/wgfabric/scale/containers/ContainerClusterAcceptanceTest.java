@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.containers.ContainerPrivilege;
-import io.wgfabric.simulation.lab.LabScenarios;
+import io.wgfabric.simulation.lab.DemoClusterScenarios;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -35,9 +35,9 @@ final class ContainerClusterAcceptanceTest {
     static final int PEERS = Integer.getInteger("fabric.peers", 10);
 
     private final FabricCluster cluster = clusterBuilder(PEERS).startEmpty();
-    private final LabScenarios scenarios = new LabScenarios(cluster);
+    private final DemoClusterScenarios scenarios = new DemoClusterScenarios(cluster);
 
-    /** Returns the cluster configuration of all container tests, or skips the test if Docker is unavailable. */
+    /** Returns the cluster builder that all container tests use. Skips the test if Docker is unavailable. */
     static FabricCluster.Builder clusterBuilder(int peers) {
         FabricCluster.assumeDockerAvailable();
         return FabricCluster.of(MANAGERS, peers)

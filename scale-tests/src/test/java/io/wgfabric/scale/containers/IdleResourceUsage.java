@@ -29,7 +29,7 @@ final class IdleResourceUsage {
         }
     }
 
-    /** One sample per process, keyed by role and program, then by metric. */
+    /** The measured values, one per process. The outer key is the role and program; the inner key is the metric. */
     private final Map<String, Map<String, List<Double>>> values = new TreeMap<>();
 
     private double totalCpuPercent;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
@@ -31,16 +31,16 @@ final class PersistentShellTest {
     void passesArgumentsVerbatim() {
         String specialCharacters = "it's $HOME `id` \"ü€\" \\ ;\n second line";
         assertEquals(
-                new ExternalCommands.Result(0, specialCharacters, ""),
+                new ExternalCommandRunner.Result(0, specialCharacters, ""),
                 node.run("sh", "-c", "printf %s \"$0\"", specialCharacters));
     }
 
     @Test
     void isolatesExitStatusAndStreams() {
         assertEquals(
-                new ExternalCommands.Result(3, "out", "err\n"),
+                new ExternalCommandRunner.Result(3, "out", "err\n"),
                 node.run("sh", "-c", "printf out; echo err >&2; exit 3"));
-        assertEquals(new ExternalCommands.Result(0, "", ""), node.run("cat"), "standard input must be empty");
+        assertEquals(new ExternalCommandRunner.Result(0, "", ""), node.run("cat"), "standard input must be empty");
         assertEquals(127, node.run("no-such-program").status());
     }
 
@@ -53,9 +53,9 @@ final class PersistentShellTest {
 
     @Test
     void runsCommandsConcurrently() {
-        CompletableFuture<ExternalCommands.Result> first = CompletableFuture.supplyAsync(
+        CompletableFuture<ExternalCommandRunner.Result> first = CompletableFuture.supplyAsync(
                 () -> node.run("sh", "-c", "echo >/tmp/one; until [ -e /tmp/other ]; do sleep 0.05; done; echo one"));
-        ExternalCommands.Result second =
+        ExternalCommandRunner.Result second =
                 node.run("sh", "-c", "until [ -e /tmp/one ]; do sleep 0.05; done; echo >/tmp/other; echo other");
         assertEquals("other\n", second.out());
         assertEquals("one\n", first.join().out());

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Verifies that the data plane keeps working while all managers are down, and that the cluster converges afterwards.
+ * Tests that the data plane keeps working while all managers are down. The cluster must converge afterwards.
  *
  * <ul>
  *   <li>{@code -Dfabric.outage.seconds=600}: duration of the outage; default 30. A WireGuard session lasts 180 s, so
@@ -28,10 +28,10 @@ import tools.jackson.databind.JsonNode;
 final class ControlPlaneOutageTest {
     private static final Duration OUTAGE_DURATION = Duration.ofSeconds(Integer.getInteger("fabric.outage.seconds", 30));
 
-    /** The interval between datagrams, long enough for two CPUs to handle all pairs of nodes at once. */
+    /** The interval between test datagrams. It is long enough for two CPUs to handle traffic between all nodes. */
     private static final Duration SEND_INTERVAL = Duration.ofMillis(50);
 
-    /** The maximum wait for new WireGuard sessions: twice the 15 s after which WireGuard starts a handshake. */
+    /** The maximum wait for new WireGuard sessions. It is twice the 15 s after which WireGuard starts a handshake. */
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
 
     private final FabricCluster cluster = PacketLossTestHarness.sharedCluster();
@@ -74,11 +74,14 @@ final class ControlPlaneOutageTest {
                     .toList();
             List<UdpFlow> affected =
                     directions.stream().filter(flow -> flow.involves(rebuilt)).toList();
-            String recovery =
-                    "all pairs recovered %.1f s after the interface was killed (%.1f s after the agent started)%n";
+            String recovery = String.format(
+                    Locale.ROOT,
+                    "all pairs recovered %.1f s after the interface was killed (%.1f s after the agent started)%n",
+                    downtimeSeconds,
+                    reconnectTime.toMillis() / 1e3);
             String report = summary("pairs of the node whose WireGuard was killed", affected)
                     + summary("all other pairs", unaffected)
-                    + String.format(Locale.ROOT, recovery, downtimeSeconds, reconnectTime.toMillis() / 1e3)
+                    + recovery
                     + "at the end of the outage, every pair carried traffic within " + Durations.format(finalCheckTime)
                     + "\nafter the managers restarted, all nodes converged within " + Durations.format(convergenceTime);
             PacketLossTestHarness.report(
@@ -92,7 +95,7 @@ final class ControlPlaneOutageTest {
         }
     }
 
-    /** Returns whether exactly this many nodes exist, and all are online and have applied the same netmap. */
+    /** Returns whether all nodes are online with the same netmap. There must be exactly {@code nodeCount}. */
     private boolean hasConverged(int nodeCount) {
         List<JsonNode> rows = listNodes();
         return rows.size() == nodeCount
@@ -111,8 +114,14 @@ final class ControlPlaneOutageTest {
                 .mapToDouble(direction -> direction.receiveStats().longestGapMillis())
                 .max()
                 .orElse(0);
-        String format = "%s: %d directions, %d sent, %d lost, longest gap %.0f ms%n";
-        return String.format(Locale.ROOT, format, label, directions.size(), sent, lost, maxGapMillis);
+        return String.format(
+                Locale.ROOT,
+                "%s: %d directions, %d sent, %d lost, longest gap %.0f ms%n",
+                label,
+                directions.size(),
+                sent,
+                lost,
+                maxGapMillis);
     }
 
     private List<JsonNode> listNodes() {

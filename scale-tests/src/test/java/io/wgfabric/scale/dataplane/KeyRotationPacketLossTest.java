@@ -41,7 +41,7 @@ final class KeyRotationPacketLossTest {
     private static final int ROTATIONS = Integer.getInteger("fabric.rotations", 2);
     private static final int KILLS = Integer.getInteger("fabric.kills", 2);
 
-    /** How long a node is partitioned: enough to be reported offline, but not for key rotation to skip it. */
+    /** How long a node is cut off. It is reported offline in this time, but key rotation still waits for it. */
     private static final Duration PARTITION_DURATION = Duration.ofSeconds(20);
 
     private final FabricCluster cluster = PacketLossTestHarness.sharedCluster();

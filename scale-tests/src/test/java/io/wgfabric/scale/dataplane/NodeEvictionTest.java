@@ -47,7 +47,10 @@ final class NodeEvictionTest {
     private static final int ROUNDS = Integer.getInteger("fabric.evicted.rounds", 2);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /** The eviction latency that an operator can expect, even if all nodes share one busy host. */
+    /**
+     * The target time for removing a node from all other nodes' interfaces. It holds even if all nodes share one busy
+     * host.
+     */
     private static final Duration LATENCY_TARGET = Duration.ofSeconds(5);
 
     private final FabricCluster cluster = FabricCluster.of(1, NODES - 1)
@@ -73,7 +76,7 @@ final class NodeEvictionTest {
                 .toList();
     }
 
-    /** Evicts a node and returns, for each other node, the seconds until it has dropped the evicted node's keys. */
+    /** Measures how long the other nodes take to drop an evicted node's keys. Returns seconds per node. */
     private static List<Double> measureEviction(List<FabricNode> holders, Set<String> keys, Runnable evict) {
         holders.forEach(node -> assertTrue(
                 WireGuardInterfaceInspector.peerKeys(node).stream().anyMatch(keys::contains),
@@ -97,9 +100,14 @@ final class NodeEvictionTest {
 
     private static String summarize(List<Double> seconds) {
         List<Double> sorted = seconds.stream().sorted().toList();
-        String format = "min %.3f s, median %.3f s, max %.3f s over %d interfaces";
         int count = sorted.size();
-        return String.format(Locale.ROOT, format, sorted.get(0), sorted.get(count / 2), sorted.get(count - 1), count);
+        return String.format(
+                Locale.ROOT,
+                "min %.3f s, median %.3f s, max %.3f s over %d interfaces",
+                sorted.get(0),
+                sorted.get(count / 2),
+                sorted.get(count - 1),
+                count);
     }
 
     private static void checkLatency(String name, List<Double> seconds) {

@@ -96,7 +96,10 @@ final class PresharedKeyPacketLossTest {
         assertEquals(List.of(), outcome.violations());
     }
 
-    /** The interface is deleted too, so every pre-shared key must come from the agent's stored state. */
+    /**
+     * Verifies that an agent restores its pre-shared keys from disk. In this test, its WireGuard interface is gone and
+     * all managers are down.
+     */
     @Test
     @Order(2)
     void agentRestoresPsksWithoutManagers() {

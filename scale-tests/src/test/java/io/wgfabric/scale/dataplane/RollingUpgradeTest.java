@@ -12,7 +12,7 @@ import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.PingStats;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,9 +27,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades a cluster node by node from the 0.1.0 package to this build and rolls it back, following the runbook. The
- * cluster has three managers and ten peers, and each peer pings the next throughout. {@code .ci/packages repository}
- * builds both packages.
+ * Tests a rolling upgrade and rollback. Following the runbook, it upgrades node by node from the 0.1.0 package to this
+ * build. The cluster has three managers and ten peers, and each peer pings the next throughout. {@code .ci/packages
+ * repository} builds both packages.
  */
 @Tag("upgrade")
 final class RollingUpgradeTest {
@@ -45,11 +45,15 @@ final class RollingUpgradeTest {
     @SuppressWarnings("NullAway.Init")
     private FabricCluster cluster;
 
-    /** Unpacks a Debian package and returns its launcher, run once to create its class-data-sharing archive. */
+    /**
+     * Unpacks a Debian package and returns its launcher script. Runs the script once to create the class data sharing
+     * (CDS) archive.
+     */
     private Path unpack(String file, String name) {
-        ExternalCommands.runChecked("dpkg-deb", "-x", PACKAGES.resolve(file).toString(), directory.toString());
+        ExternalCommandRunner.runChecked(
+                "dpkg-deb", "-x", PACKAGES.resolve(file).toString(), directory.toString());
         Path launcher = directory.resolve("usr/share/" + name + "/fabric");
-        assertTrue(ExternalCommands.run(Await.DEFAULT_TIMEOUT, Map.of(), List.of(launcher.toString(), "--version"))
+        assertTrue(ExternalCommandRunner.run(Await.DEFAULT_TIMEOUT, Map.of(), List.of(launcher.toString(), "--version"))
                 .ok());
         return launcher;
     }
@@ -184,7 +188,7 @@ final class RollingUpgradeTest {
         assertEquals(0, stats.lost(), step);
     }
 
-    /** Sends one write after another until done, and returns the highest latency. */
+    /** Returns the highest latency of a series of writes. Writes continue until {@code done} is set. */
     private Duration maxWriteLatency(AtomicBoolean done) {
         List<Duration> times = new ArrayList<>();
         while (!done.get()) {

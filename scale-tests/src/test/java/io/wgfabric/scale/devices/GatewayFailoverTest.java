@@ -7,7 +7,7 @@ import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ParallelTasks;
+import io.wgfabric.simulation.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Verifies that clients imported from a plain WireGuard server keep working unchanged and survive the loss of one of
- * two gateways.
+ * Tests gateway failover for clients imported from a plain WireGuard server. The clients must keep working unchanged,
+ * even after one of two gateways is lost.
  */
 @Tag("devices")
 final class GatewayFailoverTest extends NamespaceTestBase {
@@ -32,7 +32,10 @@ final class GatewayFailoverTest extends NamespaceTestBase {
     private static final Duration PING_INTERVAL = Duration.ofMillis(100);
     private static final Address SERVER = Address.parse("10.8.0.1");
 
-    /** The endpoint in the device configurations. It moves between hosts like a cloud provider's floating IP. */
+    /**
+     * The gateway address that the WireGuard clients connect to. It moves between hosts like a cloud provider's
+     * floating IP.
+     */
     private static final Address FLOATING_IP = Address.parse("203.0.113.1");
 
     private final FabricNode db = addPeer("db");
@@ -58,9 +61,9 @@ final class GatewayFailoverTest extends NamespaceTestBase {
         List<ContinuousPing> flows = devices.stream()
                 .map(device -> new ContinuousPing(device, target, PING_INTERVAL))
                 .toList();
-        ParallelTasks.map(flows, flow -> Durations.measure(() -> flow.awaitReplies(3)));
+        ParallelTaskRunner.map(flows, flow -> Durations.measure(() -> flow.awaitReplies(3)));
         event.run();
-        List<Duration> outages = List.copyOf(ParallelTasks.map(flows, flows.size(), flow -> {
+        List<Duration> outages = List.copyOf(ParallelTaskRunner.map(flows, flows.size(), flow -> {
                     flow.awaitReplies(25);
                     return flow.stop().longestOutage();
                 })
@@ -69,7 +72,10 @@ final class GatewayFailoverTest extends NamespaceTestBase {
         return Durations.max(outages);
     }
 
-    /** Configures a device and returns its {@code [Peer]} section for the server, every other one in wg-easy format. */
+    /**
+     * Sets up a WireGuard client. Returns the {@code [Peer]} section to add to the server's configuration. Alternate
+     * clients use the wg-easy format.
+     */
     private String configureClient(int index, String serverKey) {
         NamespaceHost device = devices.get(index);
         String privateKey = device.sh("wg genkey");
@@ -92,7 +98,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
     }
 
     private void awaitAllReach(Address target) {
-        ParallelTasks.map(devices, device -> device.awaitPing(target));
+        ParallelTaskRunner.map(devices, device -> device.awaitPing(target));
     }
 
     private void restartGateway(FabricNode gateway) {

@@ -35,7 +35,10 @@ final class DnsResolutionTest extends NamespaceTestBase {
         echo nameserver $1 | resolvconf -a eth0.dhcp
         """;
 
-    /** For each Debian resolver package, a script that makes a host use it with the public DNS server. */
+    /**
+     * The setup script for each DNS resolver, by Debian package name. A script makes a host use that resolver with the
+     * public DNS server.
+     */
     private static final Map<String, String> RESOLVER_SETUP = new TreeMap<>(Map.of(
             "systemd-resolved",
             "useradd -r systemd-resolve || :\n" + START_DBUS + """

@@ -89,7 +89,10 @@ final class CiStageCoverageTest {
         assertContainsAll(matches("(?m)^ +bench (\\w+)", stages), benchmarks, "benchmarks without a stage");
     }
 
-    /** A benchmark in the test sources must be a tagged test, because CI calls no main method there. */
+    /**
+     * Checks that every main class in the test sources is used by other test code. CI never calls such a class
+     * directly, so a benchmark there must be a tagged test.
+     */
     @Test
     void everyMainClassInTestSourcesIsUsed() {
         for (Path module : modules) {
@@ -138,7 +141,7 @@ final class CiStageCoverageTest {
         assertContainsAll(matches(" -P([\\w-]+)", scripts()), profiles, "Maven profiles that no script activates");
     }
 
-    /** Returns the code of all CI scripts, without their references to themselves. */
+    /** Returns the concatenated code of all CI scripts. Each script's own path is removed from its code. */
     private static String scripts() {
         return list(ROOT.resolve(".ci")).stream()
                 .map(script -> withoutComments(script).replace(".ci/" + name(script), ""))

@@ -105,7 +105,7 @@ final class DocumentedCommandsTest {
         assertAllParse(mentions, 80);
     }
 
-    /** Only counts the setup commands in docs/COMPARISON.md; {@code RunbookTest} executes them. */
+    /** Checks the number of setup commands in docs/COMPARISON.md. {@code RunbookTest} executes them. */
     @Test
     void comparisonPageCommandCountsAreCorrect() throws IOException {
         List<String> commands = MarkdownShellTranscript.read(ROOT.resolve("docs/COMPARISON.md")).entries().stream()

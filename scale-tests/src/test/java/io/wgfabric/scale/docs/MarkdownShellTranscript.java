@@ -33,7 +33,7 @@ final class MarkdownShellTranscript {
             return new Entry(section, line, indent, host, newCommand, newOutput);
         }
 
-        /** Creates a standalone entry from a line such as {@code m1$ fabric status}. */
+        /** Parses a shell command line such as {@code m1$ fabric status}. The entry belongs to no document. */
         static Entry of(String line, String... output) {
             String[] parts = line.split("\\$ ", 2);
             return new Entry("", 0, "", parts[0], parts[1], List.of(output));

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs every command of a document against real managers and peers, and compares the output with what the document
- * shows. With {@code -Drunbook.write=true}, the document is updated with the actual output.
+ * Tests the example commands in the documentation on a real cluster. Each command's output must match the document.
+ * With {@code -Drunbook.write=true}, the document is updated with the actual output.
  */
 final class RunbookTest {
     private static final boolean UPDATE_DOCUMENT = Boolean.getBoolean("runbook.write");
@@ -83,7 +83,7 @@ final class RunbookTest {
         assertEquals("", String.join("\n\n", failures));
     }
 
-    /** Runs one documented command and describes how its output differs from the document, or returns "". */
+    /** Checks the output of one documented command. Returns a description of the mismatch, or "" if none. */
     private String runEntry(ShellTranscriptRunner runner, Entry entry) {
         StepResult result;
         try {

@@ -2,7 +2,7 @@ package io.wgfabric.scale.docs;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.docs.MarkdownShellTranscript.Entry;
-import io.wgfabric.scale.docs.TestHostTerminal.CommandOutput;
+import io.wgfabric.scale.docs.TestHostShell.CommandOutput;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.TestClusterException;
@@ -34,14 +34,17 @@ final class ShellTranscriptRunner implements AutoCloseable {
 
     private static final Pattern WAITING_LINE = Pattern.compile("[Ww]aiting for .*");
 
-    /** Matches read-only commands, which are retried until the cluster has converged. */
+    /** Matches read-only commands. These are retried until the cluster has converged. */
     private static final Pattern READ_ONLY_COMMAND =
             Pattern.compile("(fabric (\\w+ )?(list|show|status|doctor|routes \\S+)|ping|wg show)\\b(?!.*--approve).*");
 
-    /** Matches the log lines that a manager or agent mixes into its output. */
+    /** Matches a log line of a manager or agent. */
     private static final Pattern LOG_LINE = Pattern.compile("[0-9-]{10}T[0-9:.]+Z (DEBUG|INFO|WARN|ERROR) .*");
 
-    /** The documented outputs that give nothing to wait for: empty, or {@code ?} for output not yet recorded. */
+    /**
+     * The expected outputs for which a command is not retried. These are empty output, and {@code ?} for output not yet
+     * recorded.
+     */
     private static final Set<List<String>> UNSPECIFIED_OUTPUT = Set.of(List.of(), List.of("?"));
 
     private static final Pattern TOKEN = Pattern.compile("(server|peer) join --token (\\S{40,})");
@@ -51,7 +54,7 @@ final class ShellTranscriptRunner implements AutoCloseable {
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(100);
 
     private final NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.ROUTED);
-    private final Map<String, TestHostTerminal> terminals = new LinkedHashMap<>();
+    private final Map<String, TestHostShell> terminals = new LinkedHashMap<>();
     private final Map<String, String> tokens = new HashMap<>();
     private final Map<String, String> ids = new HashMap<>();
 
@@ -78,15 +81,14 @@ final class ShellTranscriptRunner implements AutoCloseable {
         StringBuilder hosts = new StringBuilder("127.0.0.1 localhost\n");
         for (String name : names) {
             String address = "10.77.0." + (11 + terminals.size());
-            terminals.put(
-                    name, new TestHostTerminal(name, network.add(name.replace("-", ""), address), sharedDirectory));
+            terminals.put(name, new TestHostShell(name, network.add(name.replace("-", ""), address), sharedDirectory));
             hosts.append(address + " " + name + " " + name + ".example.net\n");
         }
         Files.writeString(sharedDirectory.resolve("hosts"), hosts);
     }
 
-    private TestHostTerminal terminal(String name) {
-        TestHostTerminal terminal = terminals.get(name);
+    private TestHostShell terminal(String name) {
+        TestHostShell terminal = terminals.get(name);
         if (terminal == null) {
             throw new TestClusterException("host not found: " + name);
         }
@@ -97,19 +99,22 @@ final class ShellTranscriptRunner implements AutoCloseable {
         terminal(name).host().powerOff();
     }
 
-    /** Moves a host to the corresponding address in 10.78.0.0/16. */
+    /** Changes a host's IP address from 10.77.x.y to 10.78.x.y. */
     void changeAddress(String name) {
         NamespaceHost host = terminal(name).host();
         network.changeAddress(host, Address.parse(host.address().toString().replace("10.77.", "10.78.")));
     }
 
-    /** A command as it was run, with the actual IDs, and its output, with join tokens replaced by {@code TOKEN}. */
+    /**
+     * The result of one shell command. {@code command} contains the actual IDs. In the output, join tokens are replaced
+     * by {@code TOKEN}.
+     */
     record StepResult(String command, List<String> lines, int status) {}
 
     StepResult run(Entry entry) {
         String command = ID.matcher(entry.command())
                 .replaceAll(id -> Matcher.quoteReplacement(ids.getOrDefault(idType(id.group()), id.group())));
-        TestHostTerminal terminal = terminal(entry.host());
+        TestHostShell terminal = terminal(entry.host());
         if (command.equals("^C")) {
             terminal.interrupt();
             return new StepResult(command, List.of(), 0);

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Renders terminal output as an SVG image, keeping its colors (ECMA-48 SGR) and dropping overwritten lines. */
+/** Renders terminal output as an SVG image. Keeps colors (ECMA-48 SGR) and drops overwritten lines. */
 final class TerminalSvgRenderer {
     private static final double COLUMN_WIDTH = 7.8;
     private static final int ROW_HEIGHT = 18;

@@ -16,7 +16,7 @@ final class TranscriptMatcher {
     /** The placeholder that stands for any number of output lines that the document omits. */
     private static final String ELLIPSIS = "...";
 
-    /** Matches progress lines, which are printed only if a step takes seconds, as it can on a busy host. */
+    /** Matches progress messages in command output. They appear only if a step takes seconds, as on a busy host. */
     private static final Pattern PROGRESS = Pattern.compile("[Ww]aiting for .*");
 
     /** Matches the rows of {@code fabric doctor} output that differ between kernel and userspace WireGuard. */
@@ -60,7 +60,10 @@ final class TranscriptMatcher {
         return expected.isEmpty() && (isPartial(documented) || actual.isEmpty());
     }
 
-    /** Masks values that vary between runs, and sorts each line's words because lists are ordered by random ID. */
+    /**
+     * Normalizes command output for comparison. Masks values that vary between runs. Sorts each line's words, because
+     * lists are ordered by random ID.
+     */
     private static List<String> normalize(List<String> lines) {
         List<String> normalized = new ArrayList<>();
         String output = BACKEND_ROW.matcher(String.join("\n", lines)).replaceAll("");

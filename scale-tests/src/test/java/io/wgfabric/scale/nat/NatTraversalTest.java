@@ -29,7 +29,10 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("nat")
 final class NatTraversalTest extends NamespaceTestBase {
-    /** The longest acceptable outage: 15 s to detect a dead path, plus time to try the new endpoint. */
+    /**
+     * The longest acceptable outage, in seconds. It allows 15 s to detect a dead path, plus time to try the new
+     * endpoint.
+     */
     private static final int MAX_OUTAGE_SECONDS = 20;
 
     /** The name of the only scenario in which the two peers never get a direct path. */
@@ -54,7 +57,7 @@ final class NatTraversalTest extends NamespaceTestBase {
         return network.addBehind(publicHost, "n" + siteCount, "10.1." + siteCount + ".2");
     }
 
-    /** Joins two peers and pings the first from the second until {@code event} has finished. */
+    /** Measures packet loss between two new peers while {@code event} runs. The second peer pings the first. */
     private PingStats connectPair(String scenario, NamespaceHost first, NamespaceHost second, Runnable event) {
         FabricNode firstPeer = cluster.addPeer(first);
         FabricNode secondPeer = cluster.addPeer(second);
@@ -74,7 +77,9 @@ final class NatTraversalTest extends NamespaceTestBase {
         await("both peers to use a direct path", this::isDirect);
     }
 
-    /** Returns an action that disrupts the direct path between two peers and waits until they use it again. */
+    /**
+     * Returns an action that disrupts the direct path between two peers. The action then waits for the path to recover.
+     */
     private Runnable disruptDirectPath(Runnable disruption) {
         return () -> {
             awaitDirect();

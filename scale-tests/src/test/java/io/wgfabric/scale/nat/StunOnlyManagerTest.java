@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests NAT traversal with a manager that has no tunnel and so can neither observe endpoints nor relay. A peer learns
- * from the manager's STUN server that it is behind a NAT.
+ * Tests NAT traversal when the manager runs without WireGuard. Such a manager can neither observe endpoints nor relay
+ * traffic. A peer learns from the manager's STUN server that it is behind a NAT.
  */
 @Tag("nat")
 final class StunOnlyManagerTest extends NamespaceTestBase {

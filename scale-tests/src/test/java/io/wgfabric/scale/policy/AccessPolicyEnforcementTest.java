@@ -186,7 +186,10 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
         });
     }
 
-    /** Runs all probes repeatedly until the event ends, and asserts that each result matches the policy. */
+    /**
+     * Asserts that the access policy is enforced while {@code event} runs. Repeats all connection probes until the
+     * event ends.
+     */
     private void assertEnforcedDuring(String path, String eventName, Runnable event) {
         ExecutorService executor = Executors.newCachedThreadPool();
         CompletableFuture<Void> eventFuture = CompletableFuture.runAsync(event, executor);

@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/** Verifies that failures are still detected promptly while idle nodes skip heartbeats and reconcile passes. */
+/** Tests that the failure of an idle node is detected promptly. Idle nodes skip heartbeats and reconcile passes. */
 @Tag("presence")
 final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
-    /** The number of peers, chosen so that an idle node runs a full reconcile pass every 15 s. */
+    /** The number of peers in the test cluster. At this size, an idle node runs a full reconcile pass every 15 s. */
     private static final int PEERS = 18;
 
     private final List<FabricNode> peers = IntStream.rangeClosed(1, PEERS)

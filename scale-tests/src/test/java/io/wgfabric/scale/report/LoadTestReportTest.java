@@ -91,7 +91,10 @@ class LoadTestReportTest {
         assertTrue(histogram.contains("Total count    =         1000"), histogram);
     }
 
-    /** Normalizes rounding: the histogram keeps three significant digits, so the last one may be off by one. */
+    /**
+     * Hides rounding differences in table cells. The histogram keeps three significant digits, so the last one may be
+     * off by one.
+     */
     private static List<String> normalizeRounding(List<String> cells) {
         return cells.stream().map(cell -> cell.equals("1.00 s") ? "1 s" : cell).toList();
     }
@@ -168,7 +171,7 @@ class LoadTestReportTest {
         Document page = renderPage(report);
 
         assertEquals(
-                "✗ 9 of 12 directed pairs of 4 nodes",
+                "✗ 9 of 12 source-destination pairs are reachable among 4 nodes",
                 elements(page, "p").get(1).getTextContent());
         List<String> titles =
                 elements(page, "title").stream().map(Element::getTextContent).toList();

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Verifies that two peers fail over to a relay and back when a firewall at one end blocks their direct path. */
+/** Tests failover from a direct path to a relay and back. A firewall on one of the two peers blocks the direct path. */
 @Tag("roaming")
 final class DirectPathFailoverTest extends NamespaceTestBase {
     /** The number of failovers. {@code -Ddirect.rounds=20} produces the table in docs/DATAPLANE.md. */
@@ -22,7 +22,10 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
 
     private static final Duration PING_INTERVAL = Duration.ofMillis(50);
 
-    /** The number of ping replies after which an agent has noticed the traffic. An idle agent checks only every 5 s. */
+    /**
+     * The number of ping replies to wait for before a test starts. An idle agent needs that long to notice the traffic,
+     * because it checks only every 5 s. An idle agent checks only every 5 s.
+     */
     private static final int WARM_UP_REPLIES = 110;
 
     /** The nftables ruleset that blocks the direct WireGuard path, including established flows. */

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Verifies that a peer reaches the internet through an exit node and never leaks traffic over its own uplink. The
+ * Tests that a peer reaches the internet through an exit node. No traffic may leak over the peer's own uplink. The
  * "internet" is a host to which only the exit node has a route.
  */
 @Tag("routing")
@@ -28,7 +28,10 @@ final class ExitNodeTest extends NamespaceTestBase {
     private static final Address WEB_V6 = Address.parse("2001:db8:77::2");
     private static final String DEFAULT_ROUTES = "0.0.0.0/0,::/0";
 
-    /** The nftables ruleset that counts packets on the peer's uplink, except WireGuard and traffic to managers. */
+    /**
+     * The nftables ruleset that counts packets that bypass the tunnel. It watches the peer's uplink, and ignores
+     * WireGuard packets and traffic to managers.
+     */
     private static final String LEAK_COUNTERS = """
             table inet lab-leak {
               chain out {
@@ -59,7 +62,10 @@ final class ExitNodeTest extends NamespaceTestBase {
     private final FabricNode peer;
     private final String rulesWithoutExitNode;
 
-    /** The number of packets counted while the peer used no exit node, which are not leaks. */
+    /**
+     * The expected value of the counter for packets that bypass the exit node. These are the packets sent on the uplink
+     * while no exit node was in use.
+     */
     private long leakBaseline;
 
     ExitNodeTest() {

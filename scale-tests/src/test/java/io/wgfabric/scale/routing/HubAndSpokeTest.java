@@ -7,7 +7,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.PingStats;
 import java.time.Duration;
 import java.util.HashSet;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the hub-and-spoke topology with three managers as hubs and two spokes, one of which is a subnet router. */
+/** Tests the hub-and-spoke topology. Three managers are the hubs. One of the two spokes is a subnet router. */
 @Tag("routing")
 final class HubAndSpokeTest extends NamespaceTestBase {
     private final FabricNode spoke = addPeer("s1");
@@ -39,7 +39,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
                         && spoke.reaches(router.v4()));
     }
 
-    /** Pings between the spokes during an event, over IPv4 in one direction and IPv6 in the other. */
+    /** Measures pings between the spokes while an action runs. One direction uses IPv4, the other IPv6. */
     private PingStats pingDuring(String scenario, Runnable event) {
         PingStats stats =
                 spoke.startPing(router.v4()).and(router.startPing(spoke.v6())).measureDuring(event);
@@ -47,7 +47,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
         return stats;
     }
 
-    /** Returns the hub through which the spoke routes the address pools. */
+    /** Returns the hub that currently carries the spoke's overlay traffic. */
     private Optional<FabricNode> activeHub() {
         return cluster.managers().stream()
                 .filter(hub -> spoke.allowedIps(hub).stream().anyMatch(prefix -> prefix.contains(router.v4())))
@@ -78,7 +78,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
         FabricNode hub = cluster.manager();
         Address unapprovedHost =
                 network.addBehind(hub.host(), "secret", "10.4.1.2").address();
-        String allowed = String.join(",", ExternalCommands.args(spoke.allowedIps(hub), unapprovedHost));
+        String allowed = String.join(",", ExternalCommandRunner.args(spoke.allowedIps(hub), unapprovedHost));
         pingDuring("route to an unapproved subnet", () -> {
             String script = "ip route replace $1 dev wgf0; wg set wgf0 peer $2 allowed-ips $3";
             spoke.host().sh(script, unapprovedHost, hub.publicKey(), allowed);

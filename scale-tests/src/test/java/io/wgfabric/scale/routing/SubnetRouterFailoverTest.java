@@ -8,7 +8,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Verifies that traffic to a site with two subnet routers fails over when the active router fails. */
+/** Tests failover between two routers for the same subnet. */
 @Tag("routing")
 final class SubnetRouterFailoverTest extends NamespaceTestBase {
     /** The number of times that the failover is repeated. {@code -Dsite.rounds=20} runs the test at full scale. */
@@ -38,7 +38,7 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
         for (FabricNode router : routers) {
             String script = "ip -n $0 link add $1 up master switch type veth peer name lan netns $2";
             String routerNamespace = router.host().namespace();
-            ExternalCommands.runChecked("sh", "-c", script, lan.namespace(), router.name(), routerNamespace);
+            ExternalCommandRunner.runChecked("sh", "-c", script, lan.namespace(), router.name(), routerNamespace);
             router.host().sh("ip addr add 10.3.1.$1/24 dev lan; ip link set lan up", routers.indexOf(router) + 1);
             router.runCli("peer", "advertise-routes", SITE_SUBNET);
             System.out.print(cluster.manager().runCli("node", "routes", router, "--approve", SITE_SUBNET, "--standby"));
@@ -72,7 +72,7 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
         assertEquals(0, lost);
     }
 
-    /** Returns whether the site is routed through the standby router, possibly over a relay. */
+    /** Returns whether the subnet is routed through the standby router. The path may use a relay. */
     private boolean hasFailedOver() {
         return cluster.manager().allowedIps(routers.get(1)).contains(Prefix.parse(SITE_SUBNET));
     }

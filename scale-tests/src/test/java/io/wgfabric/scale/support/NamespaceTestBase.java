@@ -20,8 +20,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Base class for end-to-end tests that run in order on one cluster in network namespaces and print a results table.
- * Requires root and nft.
+ * Base class for end-to-end tests in network namespaces. The tests run in order on one cluster and print a results
+ * table. Requires root and nft.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -61,7 +61,10 @@ public abstract class NamespaceTestBase {
         return cluster.addPeer(addHost(name));
     }
 
-    /** Adds a host without an agent behind a node. The host has no default route, so it can reply only to that node. */
+    /**
+     * Adds an agentless host to the subnet behind a router node. The host has no default route, so it can reply only to
+     * that node.
+     */
     protected final Address addHostBehind(FabricNode router, String address) {
         NamespaceHost host = network.addBehind(router.host(), "behind" + ++hostCount, address);
         network.restrictToRouter(host);
@@ -77,7 +80,7 @@ public abstract class NamespaceTestBase {
         cluster.runCliJson("node", "routes", router.name(), "--approve", subnets.toString());
     }
 
-    /** Adds a DNS record and returns whether all of the nodes receive the change before the timeout. */
+    /** Returns whether a netmap update reaches all the given nodes in time. Adds a DNS record to cause the update. */
     protected final boolean receivesNetmapUpdate(List<FabricNode> nodes) {
         String name = "news" + System.nanoTime();
         cluster.runCliJson("dns", "add", name, "CNAME", "m1");
@@ -112,7 +115,7 @@ public abstract class NamespaceTestBase {
         return Await.until(description, TIMEOUT, condition);
     }
 
-    /** Adds a device named after the host and returns the path of its configuration file on that host. */
+    /** Registers the host as an agentless WireGuard client and returns the path of its configuration file. */
     protected final Path addDevice(NamespaceHost host, String file, String... options) {
         Path path = host.disk().resolve(file);
         cluster.manager().runCli("device", "add", host.name(), "--out", path, List.of(options));
@@ -120,9 +123,9 @@ public abstract class NamespaceTestBase {
     }
 
     /**
-     * Brings up a configuration with wg-quick. If the host has no resolvconf, a stub script records the name server.
-     * The older wireguard-go is preferred if installed because, like the kernel, it replies from the address that a
-     * packet was sent to.
+     * Runs {@code wg-quick up} with a configuration file. If the host has no resolvconf, a stub script records the name
+     * server. The older wireguard-go is preferred if installed because, like the kernel, it replies from the address
+     * that a packet was sent to.
      */
     protected static void wgQuickUp(NamespaceHost host, Path file) {
         host.sh("""

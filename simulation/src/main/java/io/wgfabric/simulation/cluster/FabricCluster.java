@@ -9,10 +9,10 @@ import io.wgfabric.simulation.containers.ContainerNetwork;
 import io.wgfabric.simulation.containers.ContainerPrivilege;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ExternalCommands;
-import io.wgfabric.simulation.machine.KernelLimits;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.machine.KernelLimitChecker;
 import io.wgfabric.simulation.machine.LocalMachine;
-import io.wgfabric.simulation.machine.ParallelTasks;
+import io.wgfabric.simulation.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.machine.TestMachine;
@@ -181,10 +181,12 @@ public final class FabricCluster implements AutoCloseable {
         public FabricCluster startEmpty() {
             if ((engine == Engine.DOCKER && (!tunnels || embeddedApp != null))
                     || (engine == Engine.PROCESS && peers > 0)) {
+                String unsupported =
+                        engine == Engine.DOCKER ? "an embedded application or a cluster without tunnels" : "peers";
                 throw new IllegalStateException(
-                        "configuration is not supported by engine " + engine + "; use withEngine(Engine.NETNS)");
+                        "engine " + engine + " cannot run " + unsupported + "; use withEngine(Engine.NETNS)");
             }
-            KernelLimits.warningsFor(managers + peers).forEach(progress);
+            KernelLimitChecker.warningsFor(managers + peers).forEach(progress);
             NamespaceNetwork.Topology topology =
                     routed ? NamespaceNetwork.Topology.ROUTED : NamespaceNetwork.Topology.forHosts(managers + peers);
             TestNetwork network = switch (engine) {
@@ -238,7 +240,10 @@ public final class FabricCluster implements AutoCloseable {
         return ContainerNetwork.unavailableReason(BuildVersion.text());
     }
 
-    /** Skips the calling test without Docker or its images. With {@code -Dfabric.engine=required}, fails it instead. */
+    /**
+     * Skips the calling test if Docker or the Docker images are unavailable. With {@code -Dfabric.engine=required},
+     * fails it instead.
+     */
     public static void assumeDockerAvailable() {
         unavailableReason().ifPresent(ContainerNetwork::skipTest);
     }
@@ -248,7 +253,10 @@ public final class FabricCluster implements AutoCloseable {
         return network.id();
     }
 
-    /** Returns the network of a namespace-based cluster, so that a test can add routers and other hosts. */
+    /**
+     * Returns the cluster's test network. Tests can add routers and other hosts to it. Only for clusters that run in
+     * network namespaces.
+     */
     public NamespaceNetwork network() {
         return (NamespaceNetwork) network;
     }
@@ -288,7 +296,7 @@ public final class FabricCluster implements AutoCloseable {
 
     /** Applies a function to all running nodes in parallel and returns the results in node order. */
     public <R> Map<FabricNode, R> mapNodes(Function<FabricNode, R> function) {
-        return ParallelTasks.map(runningNodes(), function);
+        return ParallelTaskRunner.map(runningNodes(), function);
     }
 
     /** Creates a node on a new machine without starting it. Nodes are named {@code m1}, {@code p1} and so on. */
@@ -314,12 +322,12 @@ public final class FabricCluster implements AutoCloseable {
         restart(nodes);
     }
 
-    /** Bootstraps the cluster if it is empty; otherwise joins another manager with a single-use token. */
+    /** Adds a manager to the cluster. The first one bootstraps the cluster; later ones join with a single-use token. */
     public FabricNode addManager() {
         return addManager(nodes.isEmpty() ? null : createToken(Role.MGMT, 1));
     }
 
-    /** Adds a manager that joins with the given token, or bootstraps the cluster if the token is null. */
+    /** Adds a manager that joins with the given token. With a null token, it bootstraps the cluster instead. */
     public FabricNode addManager(@Nullable JoinToken token) {
         return start(createNode(Role.MGMT), token, List.of());
     }
@@ -336,12 +344,15 @@ public final class FabricCluster implements AutoCloseable {
         return peer;
     }
 
-    /** Adds a peer that pings a manager from its start. A rejected join throws {@link NodeStartupException}. */
+    /** Adds a peer that pings a manager as soon as it starts. A rejected join throws {@link NodeStartupException}. */
     public FabricNode addPeer(JoinToken token) {
         return addPeer(token, List.of(manager()));
     }
 
-    /** Adds a peer that pings the given nodes from its start, to measure its {@link FabricNode#joinTimings}. */
+    /**
+     * Adds a peer that pings the given nodes as soon as it starts. The replies determine its {@link
+     * FabricNode#joinTimings}.
+     */
     public FabricNode addPeer(JoinToken token, List<FabricNode> pingTargets) {
         FabricNode peer = createNode(Role.PEER);
         return start(peer, token, pingTargets.stream().map(FabricNode::v4).toList());
@@ -356,7 +367,7 @@ public final class FabricCluster implements AutoCloseable {
         // much time waiting.
         int parallelism = Runtime.getRuntime().availableProcessors() * (config.engine == Engine.DOCKER ? 2 : 1);
         List<Integer> indexes = IntStream.range(0, count).boxed().toList();
-        return List.copyOf(ParallelTasks.map(indexes, parallelism, number -> addPeer(token))
+        return List.copyOf(ParallelTaskRunner.map(indexes, parallelism, number -> addPeer(token))
                 .values());
     }
 
@@ -399,7 +410,7 @@ public final class FabricCluster implements AutoCloseable {
     /** Creates a 24-hour join token with extra {@code fabric token create} options. Zero uses means unlimited. */
     public JoinToken createToken(Role role, int uses, String... options) {
         Object limit = uses == 0 ? "unlimited" : uses;
-        List<String> command = ExternalCommands.args(
+        List<String> command = ExternalCommandRunner.args(
                 "token", "create", "--role", role.text(), "--ttl", "24h", "--uses", limit, List.of(options));
         return JoinToken.of(runCliJson(command.toArray(String[]::new)));
     }
@@ -420,7 +431,7 @@ public final class FabricCluster implements AutoCloseable {
         }
     }
 
-    /** Returns a REST client with the initial admin's credential. Not supported for containers. */
+    /** Returns a REST client authenticated as the cluster's first administrator. Not supported for containers. */
     public synchronized RestClient restClient() {
         if (restClient == null) {
             LocalMachine first = node("m1").local();
@@ -438,7 +449,10 @@ public final class FabricCluster implements AutoCloseable {
         return managers().stream().map(FabricNode::apiAddress).toList();
     }
 
-    /** Returns an in-process client with the initial admin's credential, for managers that run as plain processes. */
+    /**
+     * Returns an API client with the initial admin's credential. The client runs in this JVM, and requires managers
+     * that run as plain processes.
+     */
     public ControlPlaneClient adminClient() {
         try {
             ControlPlaneClient client = ManagerApiClientFactory.forOperator(
@@ -480,11 +494,13 @@ public final class FabricCluster implements AutoCloseable {
                         && !runCliJson("node", "show", node.name()).hasNonNull("rotation"));
     }
 
-    /** Waits until every manager is a voter and reports the same state, then returns the revision and digest. */
+    /**
+     * Waits until all managers report the same state. Each must be a voter. Returns the state's revision and digest.
+     */
     public String awaitConsistentState() {
         return Await.value("all managers to have the same state", () -> {
             Set<String> states = new HashSet<>(
-                    ParallelTasks.map(managers(), this::stateSummary).values());
+                    ParallelTaskRunner.map(managers(), this::stateSummary).values());
             return states.size() == 1
                     ? states.stream().filter(state -> !state.isEmpty()).findAny()
                     : Optional.empty();
@@ -499,7 +515,7 @@ public final class FabricCluster implements AutoCloseable {
         return ready ? "revision %s, digest %.12s".formatted(status.path("revision"), digest) : "";
     }
 
-    /** Waits until every running node can ping every other node, for at most 90 s plus 3 s per node. */
+    /** Waits until all running nodes can ping each other. The timeout is 90 s plus 3 s per node. */
     public MeshReachability awaitMesh() {
         return MeshReachability.await(runningNodes(), TIMEOUT.plusSeconds(3L * nodes.size()));
     }
@@ -514,7 +530,7 @@ public final class FabricCluster implements AutoCloseable {
         return network.leakedResources();
     }
 
-    /** Stops and removes the cluster, including any node that another thread is still adding. */
+    /** Stops and removes the cluster. This includes any node that another thread is still adding. */
     @Override
     public void close() {
         network.close();

@@ -5,7 +5,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.manager.storage.ServerSettings;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.ProcessResourceUsage;
 import io.wgfabric.simulation.machine.TestClusterException;
@@ -72,7 +72,10 @@ public final class FabricNode {
         return machine;
     }
 
-    /** Returns the node's machine, which must be a plain process or a network namespace. */
+    /**
+     * Returns the node's machine as a {@link LocalMachine}. The node must run as a plain process or in a network
+     * namespace.
+     */
     public LocalMachine local() {
         return (LocalMachine) machine;
     }
@@ -96,10 +99,10 @@ public final class FabricNode {
     public void launch(@Nullable JoinToken token, String... options) {
         List<String> arguments = new ArrayList<>(List.of(options));
         if (manager && !arguments.contains("--advertise")) {
-            arguments.addAll(ExternalCommands.args("--advertise", address()));
+            arguments.addAll(ExternalCommandRunner.args("--advertise", address()));
         }
         if (manager && config.engine == FabricCluster.Engine.PROCESS) {
-            arguments.addAll(ExternalCommands.args("--bind", address()));
+            arguments.addAll(ExternalCommandRunner.args("--bind", address()));
         }
         if (manager && !config.hasTunnels()) {
             arguments.add("--no-tunnel");
@@ -107,7 +110,7 @@ public final class FabricNode {
         Map<String, String> environment = token == null ? Map.of() : Map.of("FABRIC_TOKEN", token.text());
         machine.start(
                 environment,
-                ExternalCommands.args(subcommand(), token == null ? "init" : "join", "--name", name, arguments));
+                ExternalCommandRunner.args(subcommand(), token == null ? "init" : "join", "--name", name, arguments));
         startTime = Instant.now();
     }
 
@@ -123,7 +126,7 @@ public final class FabricNode {
     public void relaunch(String... options) {
         machine.start(
                 Map.of(),
-                ExternalCommands.args(isEmbedded() ? List.of() : List.of(subcommand(), "run"), List.of(options)));
+                ExternalCommandRunner.args(isEmbedded() ? List.of() : List.of(subcommand(), "run"), List.of(options)));
     }
 
     /** Restarts the node after {@link #kill} and waits until it is ready. */
@@ -163,15 +166,15 @@ public final class FabricNode {
 
     /** Runs a {@code fabric} command on the node's machine and returns its output. Throws if the command fails. */
     public String runCli(Object... arguments) {
-        ExternalCommands.Result result = machine.runProgram(ExternalCommands.args(arguments));
+        ExternalCommandRunner.Result result = machine.runProgram(ExternalCommandRunner.args(arguments));
         if (!result.ok()) {
             throw new TestClusterException("'fabric "
-                    + ExternalCommands.args(arguments).get(0) + "' failed on " + this + ": " + result.reason());
+                    + ExternalCommandRunner.args(arguments).get(0) + "' failed on " + this + ": " + result.reason());
         }
         return result.out();
     }
 
-    /** Runs a {@code fabric} command and parses its JSON output, e.g. {@code runCliJson("node", "list")}. */
+    /** Runs a {@code fabric} command, such as {@code node list}, and parses its JSON output. */
     public JsonNode runCliJson(String... arguments) {
         return RestClient.parseJson(runCli(List.of(arguments), "-o", "json"));
     }
@@ -210,7 +213,7 @@ public final class FabricNode {
         return run("wg", "show", INTERFACE, "public-key").out().strip();
     }
 
-    /** Returns the WireGuard allowed IPs of the given peer on the main interface. */
+    /** Returns the allowed IPs that this node has configured for a WireGuard peer. Reads only the main interface. */
     public List<Prefix> allowedIps(FabricNode peer) {
         String linePrefix = peer.publicKey() + "\t";
         return run("wg", "show", INTERFACE, "allowed-ips")
@@ -243,13 +246,13 @@ public final class FabricNode {
         }
     }
 
-    /** Returns this peer's join timings, waiting until every pinged node has replied. */
+    /** Returns how long this peer took to join the cluster. Waits until every pinged node has replied. */
     public JoinTimings joinTimings() {
         return Await.value(
                 this + " to join and receive a ping reply", () -> JoinTimings.parse(machine.readFile(timingsFile)));
     }
 
-    /** Returns the time at which the node was launched as a new node. */
+    /** Returns when the node was launched to create or join the cluster. Restarts do not change it. */
     public Instant startTime() {
         return startTime;
     }
@@ -261,11 +264,11 @@ public final class FabricNode {
 
     // The remaining methods delegate to the machine; see there for documentation.
 
-    public ExternalCommands.Result run(String... command) {
+    public ExternalCommandRunner.Result run(String... command) {
         return machine.run(command);
     }
 
-    public ExternalCommands.Result runChecked(String... command) {
+    public ExternalCommandRunner.Result runChecked(String... command) {
         return machine.runChecked(command);
     }
 

@@ -1,11 +1,11 @@
 package io.wgfabric.simulation.cluster;
 
-import static io.wgfabric.simulation.machine.ExternalCommands.args;
+import static io.wgfabric.simulation.machine.ExternalCommandRunner.args;
 
 import io.wgfabric.cli.FabricMain;
-import io.wgfabric.cli.cds.CdsTraining;
+import io.wgfabric.cli.cds.CdsTrainingRun;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.io.BufferedOutputStream;
@@ -76,7 +76,8 @@ public final class JavaCommandLineBuilder {
     }
 
     /**
-     * Returns a command that starts the {@code fabric} CLI, through the launcher script if that started this process.
+     * Returns a command that starts the {@code fabric} CLI. It uses the launcher script if this process was started by
+     * that script.
      */
     public static List<String> fabric(List<String> options) {
         String launcher = System.getProperty(LAUNCHER_PROPERTY);
@@ -87,14 +88,17 @@ public final class JavaCommandLineBuilder {
         return forMainClass(options, FabricMain.class);
     }
 
-    /** Returns a command that runs a launcher script without rebuilding, so that all nodes use the same build. */
+    /**
+     * Returns a command that runs a launcher script. The script's automatic rebuild is disabled, so that all nodes
+     * share one build.
+     */
     public static List<String> launcher(String file, List<String> options) {
         return List.of("env", "FABRIC_BUILD=never", "FABRIC_JAVA_OPTS=" + String.join(" ", options), file);
     }
 
     /**
-     * Creates a class data sharing (CDS) archive, so that test processes start as fast as production ones. This takes
-     * about ten seconds, so it is cached in {@code target} until a JAR changes.
+     * Creates a class data sharing (CDS) archive for test processes. With it, they start as fast as production
+     * processes. Creating it takes about ten seconds, so it is cached in {@code target} until a JAR changes.
      */
     public static synchronized void ensureCdsArchive() {
         if (archive != null) {
@@ -117,7 +121,10 @@ public final class JavaCommandLineBuilder {
         return file.toFile().lastModified() < other.toFile().lastModified();
     }
 
-    /** Returns a JAR without its signature, which the JVM would verify at every start and exclude from CDS. */
+    /**
+     * Returns an unsigned version of a JAR. The JVM verifies a signed JAR at every start and excludes it from class
+     * data sharing.
+     */
     private static Path stripSignature(Path jar, Path directory) {
         Path copy = directory.resolve(jar.getFileName());
         try (JarFile source = new JarFile(jar.toFile(), false)) {
@@ -161,7 +168,7 @@ public final class JavaCommandLineBuilder {
         Path classList = directory.resolve("classes.list");
         Path tempFile = directory.resolve("classes.jsa");
         try {
-            runChecked(forMainClass(args(FAST_STARTUP, "-XX:DumpLoadedClassList=" + classList), CdsTraining.class));
+            runChecked(forMainClass(args(FAST_STARTUP, "-XX:DumpLoadedClassList=" + classList), CdsTrainingRun.class));
             List<String> files = List.of("-XX:SharedClassListFile=" + classList, "-XX:SharedArchiveFile=" + tempFile);
             runChecked(args(JAVA, "-Xshare:dump", files, "-cp", jarClassPath));
             Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
@@ -173,7 +180,7 @@ public final class JavaCommandLineBuilder {
     }
 
     private static void runChecked(List<String> command) {
-        ExternalCommands.Result result = ExternalCommands.run(Await.DEFAULT_TIMEOUT, Map.of(), command);
+        ExternalCommandRunner.Result result = ExternalCommandRunner.run(Await.DEFAULT_TIMEOUT, Map.of(), command);
         if (!result.ok()) {
             throw new TestClusterException("cannot create the CDS archive: " + result.reason());
         }

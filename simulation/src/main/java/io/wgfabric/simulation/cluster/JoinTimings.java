@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.api.net.Address;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestMachine;
 import java.time.Duration;
@@ -23,9 +23,9 @@ public record JoinTimings(Duration admitted, Duration handshake, Map<Address, Du
     private static final String INTERFACE = "wgf0";
 
     /**
-     * The script that records the timings. It polls every 0.1 s for two seconds, then every 0.3 s for up to three
-     * minutes; later events are not recorded. Faster polling would take CPU time from the joining nodes. fping can exit
-     * early if the interface changes, so it is retried and may report a target more than once.
+     * The shell script that times each stage of a node's join. It polls every 0.1 s for two seconds, then every 0.3 s
+     * for up to three minutes; later events are not recorded. Faster polling would take CPU time from the joining
+     * nodes. fping can exit early if the interface changes, so it is retried and may report a target more than once.
      */
     private static final String TIMING_SCRIPT = """
             exec >/dev/null 2>&1
@@ -60,7 +60,10 @@ public record JoinTimings(Duration admitted, Duration handshake, Map<Address, Du
             mark end
             """.formatted(INTERFACE);
 
-    /** The index of the process start time, in clock ticks since boot (field 22 of stat in proc(5)). */
+    /**
+     * The index of the start time field in {@code /proc/PID/stat}. The value is in clock ticks since boot (field 22 in
+     * proc(5)).
+     */
     private static final int START_FIELD = 21;
 
     private static final double TICKS_PER_SECOND = 100;
@@ -74,10 +77,11 @@ public record JoinTimings(Duration admitted, Duration handshake, Map<Address, Du
         return firstReplies.values().stream().min(Duration::compareTo).orElseThrow();
     }
 
-    /** Starts the timing script in a new session and returns the path of its output file, for {@link #parse}. */
+    /** Starts a background script that times a node's join, and returns the path of its output file. */
     static String startRecording(TestMachine machine, Collection<Address> targets) {
         String file = machine.newTempPath();
-        machine.run(ExternalCommands.args("setsid", "-f", "sh", "-c", TIMING_SCRIPT, file, machine.pid(), targets));
+        machine.run(
+                ExternalCommandRunner.args("setsid", "-f", "sh", "-c", TIMING_SCRIPT, file, machine.pid(), targets));
         return file;
     }
 

@@ -3,7 +3,7 @@ package io.wgfabric.simulation.cluster;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ParallelTasks;
+import io.wgfabric.simulation.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.time.Duration;
 import java.util.Collections;
@@ -30,12 +30,14 @@ public record MeshReachability(
         unreachable = Map.copyOf(unreachable);
     }
 
-    /** Pings every directed pair over IPv4 and IPv6, retrying failed pairs until the timeout. */
+    /**
+     * Waits until every node can ping every other node. Uses IPv4 and IPv6, and retries failed pings until the timeout.
+     */
     static MeshReachability await(List<FabricNode> nodes, Duration timeout) {
         long start = System.nanoTime();
         Map<String, List<Address>> addresses = new LinkedHashMap<>();
         Await.poll(timeout, () -> {
-            ParallelTasks.map(nodes, FabricNode::overlayAddresses)
+            ParallelTaskRunner.map(nodes, FabricNode::overlayAddresses)
                     .forEach((node, nodeAddresses) -> addresses.put(node.name(), nodeAddresses));
             return addresses.values().stream().noneMatch(MeshReachability::lacksAddressFamily);
         });
@@ -44,7 +46,7 @@ public record MeshReachability(
         Map<FabricNode, Set<Address>> pending = new HashMap<>();
         nodes.forEach(node -> pending.put(node, allAddresses));
         Await.poll(timeout.minus(Durations.since(start)), () -> {
-            pending.putAll(ParallelTasks.map(
+            pending.putAll(ParallelTaskRunner.map(
                     pending.keySet(), node -> node.unreachable(pending.getOrDefault(node, allAddresses))));
             pending.values().removeIf(Set::isEmpty);
             return pending.isEmpty();
@@ -64,7 +66,7 @@ public record MeshReachability(
                 || nodeAddresses.stream().allMatch(Address::isV4);
     }
 
-    /** Returns the number of directed pairs tested. */
+    /** Returns the number of (source, destination) node pairs tested. */
     public int pairs() {
         return nodes.size() * (nodes.size() - 1);
     }
@@ -89,7 +91,7 @@ public record MeshReachability(
                 && nodes.values().stream().flatMap(List::stream).distinct().count() == 2L * nodes.size();
     }
 
-    /** Returns this result if every node reaches every other, and otherwise throws {@link TestClusterException}. */
+    /** Checks that every node reaches every other node. Returns this result, or throws {@link TestClusterException}. */
     public MeshReachability requireComplete() {
         if (!isComplete()) {
             throw new TestClusterException(toString());

@@ -30,10 +30,10 @@ import tools.jackson.databind.JsonNode;
 public final class RestClient {
     private static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
-    /** The extra time allowed for the {@link RestProxy} process to report a result before a request times out. */
+    /** The extra time added to each request timeout. It lets {@link RestProxy} report the result. */
     private static final long GRACE_MILLIS = 5_000;
 
-    /** A REST request for the proxy to send to one manager, with an idempotency key and optionally as an operator. */
+    /** A REST request that {@link RestProxy} sends to one manager. {@code key} is the idempotency key. */
     record Request(
             long id,
             String manager,
@@ -107,7 +107,7 @@ public final class RestClient {
         return response;
     }
 
-    /** Sends a GET request to one manager and returns the body, or empty unless the status is 200. */
+    /** Returns the body of a GET response from one manager. Empty unless the status is 200. */
     public Optional<JsonNode> get(FabricNode manager, String path) {
         return Optional.of(manager)
                 .filter(node -> node.local().isActive())
@@ -116,7 +116,10 @@ public final class RestClient {
                 .map(response -> parseJson(response.body()));
     }
 
-    /** Sends a GET request to each manager in turn, and returns the first successful body or else a missing node. */
+    /**
+     * Sends a GET to each manager in turn until one succeeds. Returns that response, or a {@code MissingNode} if all
+     * fail.
+     */
     public JsonNode get(String path) {
         return managers.get().stream()
                 .flatMap(manager -> get(manager, path).stream())

@@ -32,9 +32,9 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards {@link RestClient} requests from inside the test network, because the test process has no route to the
- * managers. Reads one {@link Request} per line from standard input and writes one {@link Response} per line in
- * completion order. Exits at end of input.
+ * A proxy for {@link RestClient} requests that runs inside the test network. It is needed because the test process has
+ * no route to the managers. Reads one {@link Request} per line from standard input and writes one {@link Response} per
+ * line in completion order. Exits at end of input.
  */
 final class RestProxy {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);

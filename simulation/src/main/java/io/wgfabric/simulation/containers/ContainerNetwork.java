@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.containers;
 
 import io.wgfabric.api.common.Role;
-import io.wgfabric.simulation.machine.ExternalCommands;
-import io.wgfabric.simulation.machine.ParallelTasks;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.machine.TestMachine;
@@ -42,7 +42,7 @@ public final class ContainerNetwork extends TestNetwork {
             throw new TestClusterException(reason);
         });
         if (DockerEngine.removeAbandoned() > 0) {
-            progress.accept("Removed containers left behind by a killed process");
+            progress.accept("Removed leftover containers from an earlier run that was killed");
         }
         boolean denied = privilege == ContainerPrivilege.AUTO && !DockerEngine.allowsPrivileged(image(Role.PEER, tag));
         if (denied) {
@@ -97,7 +97,7 @@ public final class ContainerNetwork extends TestNetwork {
 
     @Override
     protected void removeMachines() {
-        ParallelTasks.map(
+        ParallelTaskRunner.map(
                 machines, machine -> TestFiles.write(logDirectory().resolve(machine + ".log"), machine.remove()));
         // Another thread may have been starting a container concurrently.
         DockerEngine.removeContainers(id);
@@ -106,6 +106,6 @@ public final class ContainerNetwork extends TestNetwork {
 
     @Override
     public List<String> leakedResources() {
-        return ExternalCommands.args(DockerEngine.resourceNames(id), super.leakedResources());
+        return ExternalCommandRunner.args(DockerEngine.resourceNames(id), super.leakedResources());
     }
 }

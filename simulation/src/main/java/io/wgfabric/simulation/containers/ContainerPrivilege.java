@@ -4,7 +4,10 @@ import java.util.Locale;
 
 /** The additional privileges granted to a node's container. */
 public enum ContainerPrivilege {
-    /** Uses {@link #PRIVILEGED} if Docker allows it; otherwise reports a fallback to {@link #NET_ADMIN}. */
+    /**
+     * Selects the container privileges automatically. Uses {@link #PRIVILEGED} if Docker allows it; otherwise reports a
+     * fallback to {@link #NET_ADMIN}.
+     */
     AUTO,
     PRIVILEGED,
     /** Grants the NET_ADMIN capability and {@code /dev/net/tun}, which is all that a node needs. */

@@ -11,7 +11,10 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.util.Map;
 
-/** The Docker bridge network between test containers, whose static addresses survive a reconnect. Thread-safe. */
+/**
+ * The Docker bridge network that connects the test containers. Containers keep their static addresses when they
+ * reconnect. Thread-safe.
+ */
 record DockerBridge(String id, Prefix subnet) implements AutoCloseable {
     private static final int MAX_ATTEMPTS = 5;
 
@@ -30,7 +33,7 @@ record DockerBridge(String id, Prefix subnet) implements AutoCloseable {
         }
     }
 
-    /** Lets Docker pick a free subnet for a temporary network, because static addresses need an explicit subnet. */
+    /** Finds a free IPv4 subnet by creating a temporary Docker network. Static addresses need an explicit subnet. */
     private static Prefix findFreeSubnet(String name, Map<String, String> labels) {
         String probe = createNetwork(name + "-probe", labels, new Ipam());
         try {

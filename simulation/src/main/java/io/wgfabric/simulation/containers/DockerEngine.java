@@ -27,7 +27,7 @@ final class DockerEngine {
 
     private static final Logger LOG = Logger.getLogger(DockerEngine.class.getName());
 
-    /** Strong references to the silenced loggers, because a garbage-collected logger loses its level. */
+    /** Strong references to the disabled loggers. A garbage-collected logger would lose its log level. */
     private static final List<Logger> SILENCED_LOGGERS =
             List.of(Logger.getLogger("org.testcontainers"), Logger.getLogger("tc"));
 
@@ -78,7 +78,7 @@ final class DockerEngine {
         return Map.of(CLUSTER_LABEL, cluster, OWNER_LABEL, owner(ProcessHandle.current()));
     }
 
-    /** Identifies a process by host name, PID and start time, because PIDs alone are reused. */
+    /** Returns a unique ID for a process. It includes the host name and start time, because PIDs are reused. */
     private static String owner(ProcessHandle process) {
         long start = process.info().startInstant().map(Instant::toEpochMilli).orElse(0L);
         return hostName() + "/" + process.pid() + "/" + start;
@@ -92,7 +92,10 @@ final class DockerEngine {
         }
     }
 
-    /** Returns whether the owner label refers to a process on this host that has exited. */
+    /**
+     * Returns whether the process that created a Docker resource has exited. {@code owner} is the resource's owner
+     * label. False for a process on another host.
+     */
     static boolean isAbandoned(String owner) {
         String[] parts = owner.split("/", -1);
         if (parts.length != 3 || !parts[0].equals(hostName())) {
@@ -107,7 +110,7 @@ final class DockerEngine {
         }
     }
 
-    /** Removes the containers and networks left behind by killed processes, and returns the number of containers. */
+    /** Removes the containers and networks left behind by killed processes. Returns the number of containers. */
     static int removeAbandoned() {
         int removed = 0;
         for (Container container : client().listContainersCmd()

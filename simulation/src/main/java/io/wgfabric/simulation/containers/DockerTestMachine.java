@@ -12,7 +12,7 @@ import com.github.dockerjava.api.model.HealthCheck;
 import com.github.dockerjava.api.model.HostConfig;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestMachine;
 import java.io.IOException;
@@ -37,7 +37,7 @@ import org.testcontainers.utility.DockerImageName;
 final class DockerTestMachine extends TestMachine {
     private static final int CPU_SHARES = 1024;
 
-    /** The relative CPU weight of a manager, which approximates a dedicated machine on a crowded host. */
+    /** The relative CPU weight of a manager's container. It approximates a dedicated machine on a busy host. */
     private static final int MANAGER_WEIGHT = 16;
 
     private static final int MAX_PAUSE_ATTEMPTS = 10;
@@ -95,7 +95,10 @@ final class DockerTestMachine extends TestMachine {
         });
     }
 
-    /** Prevents Testcontainers from removing a container that has exited, so that the test can read its output. */
+    /**
+     * A container startup check that always succeeds. It keeps Testcontainers from removing an exited container, whose
+     * output the test needs.
+     */
     private static final class NoOpStartupCheck extends StartupCheckStrategy {
         @Override
         public StartupStatus checkStartupState(DockerClient client, String id) {
@@ -109,9 +112,9 @@ final class DockerTestMachine extends TestMachine {
     }
 
     /**
-     * Starts the container with the image's default entry point, ignoring the given arguments. The node bootstraps,
-     * joins or resumes depending on its token and data directory. The token is passed in a root-only file so that it
-     * never appears in Docker API responses.
+     * Starts the container with the image's default entry point. The arguments are ignored. The node bootstraps, joins
+     * or resumes depending on its token and data directory. The token is passed in a root-only file so that it never
+     * appears in Docker API responses.
      */
     @Override
     public void start(Map<String, String> environment, List<String> arguments) {
@@ -160,13 +163,13 @@ final class DockerTestMachine extends TestMachine {
     }
 
     @Override
-    public ExternalCommands.Result runProgram(List<String> arguments) {
-        return exec("fabric", ExternalCommands.args("fabric", arguments));
+    public ExternalCommandRunner.Result runProgram(List<String> arguments) {
+        return exec("fabric", ExternalCommandRunner.args("fabric", arguments));
     }
 
-    /** Runs a command in the persistent shell, or with {@code docker exec} if the shell is busy. */
+    /** Runs a command in the container. Uses the persistent shell, or {@code docker exec} if that shell is busy. */
     @Override
-    public ExternalCommands.Result run(List<String> command) {
+    public ExternalCommandRunner.Result run(List<String> command) {
         if (!shellLock.tryLock()) {
             return exec("root", command);
         }
@@ -209,7 +212,7 @@ final class DockerTestMachine extends TestMachine {
                 "'" + command.get(0) + "' on " + this + " timed out after " + COMMAND_TIMEOUT.toSeconds() + " s");
     }
 
-    private ExternalCommands.Result exec(String user, List<String> command) {
+    private ExternalCommandRunner.Result exec(String user, List<String> command) {
         ToStringConsumer out = new ToStringConsumer();
         ToStringConsumer err = new ToStringConsumer();
         try (FrameConsumerResultCallback frames = new FrameConsumerResultCallback()) {
@@ -227,7 +230,7 @@ final class DockerTestMachine extends TestMachine {
                 throw timeoutException(command);
             }
             Long status = client().inspectExecCmd(execId).exec().getExitCodeLong();
-            return new ExternalCommands.Result(
+            return new ExternalCommandRunner.Result(
                     status == null ? -1 : status.intValue(), out.toUtf8String(), err.toUtf8String());
         } catch (DockerException | IOException e) {
             throw new TestClusterException("cannot run '" + command.get(0) + "' on " + this + ": " + e.getMessage(), e);

@@ -4,7 +4,7 @@ import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.async.ResultCallback;
 import com.github.dockerjava.api.model.Frame;
 import com.github.dockerjava.api.model.StreamType;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A long-lived root shell in a container that runs commands sequentially. Forking from the shell is almost free,
- * whereas each {@code docker exec} costs about 0.1 s of CPU time.
+ * A long-lived root shell in a container. It runs commands sequentially. Forking from the shell is almost free, whereas
+ * each {@code docker exec} costs about 0.1 s of CPU time.
  *
  * <p>After each command, the shell writes a marker and the exit status to both stdout and stderr, because Docker does
  * not preserve ordering between the streams.
@@ -29,7 +29,7 @@ final class PersistentShell extends ResultCallback.Adapter<Frame> {
     private final String marker = UUID.randomUUID().toString();
     private final Pipe input;
 
-    private @Nullable CompletableFuture<ExternalCommands.Result> pending;
+    private @Nullable CompletableFuture<ExternalCommandRunner.Result> pending;
     private final StreamBuffer out = new StreamBuffer();
     private final StreamBuffer err = new StreamBuffer();
     private boolean closed;
@@ -54,8 +54,8 @@ final class PersistentShell extends ResultCallback.Adapter<Frame> {
     }
 
     /** Starts a command. The previous command must have finished. The future fails if the shell exits first. */
-    CompletableFuture<ExternalCommands.Result> run(List<String> command) throws IOException {
-        CompletableFuture<ExternalCommands.Result> result = new CompletableFuture<>();
+    CompletableFuture<ExternalCommandRunner.Result> run(List<String> command) throws IOException {
+        CompletableFuture<ExternalCommandRunner.Result> result = new CompletableFuture<>();
         synchronized (this) {
             if (closed) {
                 throw new IOException("container shell has exited");
@@ -83,14 +83,17 @@ final class PersistentShell extends ResultCallback.Adapter<Frame> {
     public synchronized void onNext(Frame frame) {
         (frame.getStreamType() == StreamType.STDERR ? err : out).add(frame.getPayload());
         if (pending != null && out.isComplete() && err.isComplete()) {
-            pending.complete(new ExternalCommands.Result(out.status(), out.text(), err.text()));
+            pending.complete(new ExternalCommandRunner.Result(out.status(), out.text(), err.text()));
             pending = null;
         }
     }
 
     /** Buffers a command's standard output or standard error until the end-of-command marker arrives. */
     private final class StreamBuffer {
-        /** The buffered output, one byte per char, so that a UTF-8 sequence split across frames decodes correctly. */
+        /**
+         * The buffered output as undecoded bytes. Each char holds one byte, so that a UTF-8 sequence split across
+         * frames decodes correctly.
+         */
         private final StringBuilder bytes = new StringBuilder();
 
         private int markerIndex = -1;
@@ -126,7 +129,8 @@ final class PersistentShell extends ResultCallback.Adapter<Frame> {
     }
 
     /**
-     * Closes the shell's input; also called when the shell exits. A running command continues, but its result is lost.
+     * Closes the shell's standard input. Also called when the shell exits. A running command continues, but its result
+     * is lost.
      */
     @Override
     public void close() throws IOException {

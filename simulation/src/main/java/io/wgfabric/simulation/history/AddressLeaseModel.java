@@ -4,11 +4,17 @@ import static io.wgfabric.simulation.history.SequentialModel.matches;
 
 import org.jspecify.annotations.Nullable;
 
-/** A sequential model of an IP address that at most one node holds, and that is not reused once released. */
+/**
+ * A linearizability model of one IP address lease. At most one node holds the address, and a released address is not
+ * reused.
+ */
 public final class AddressLeaseModel
         implements SequentialModel<AddressLeaseModel.Lease, AddressLeaseModel.Request, AddressLeaseModel.Response> {
 
-    /** Which node holds an address, if any, and whether it was released and cannot be reused yet. */
+    /**
+     * The allocation state of one address. {@code holder} is the node that holds it, if any. {@code coolingDown} means
+     * that it was released and cannot be reused yet.
+     */
     public record Lease(@Nullable String holder, boolean coolingDown) {}
 
     public sealed interface Request {}

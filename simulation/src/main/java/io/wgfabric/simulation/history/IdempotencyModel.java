@@ -3,8 +3,8 @@ package io.wgfabric.simulation.history;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sequential model of idempotent requests, in which every retry of a request ID returns the first response. The input
- * is the request ID. The state is the first response, or an empty string if there is none yet.
+ * A linearizability model of idempotent requests. Every retry of a request ID returns the first response. The input is
+ * the request ID. The state is the first response, or an empty string if there is none yet.
  */
 public final class IdempotencyModel implements SequentialModel<String, String, String> {
     private static final String NONE = "";

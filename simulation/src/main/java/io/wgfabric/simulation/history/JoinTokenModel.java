@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 public final class JoinTokenModel
         implements SequentialModel<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response> {
 
-    /** The state of a join token, with the response for each request ID. Before creation, {@code maxUses} is 0. */
+    /**
+     * The modeled state of a join token. It includes the response to each request ID. Before creation, {@code maxUses}
+     * is 0.
+     */
     public record TokenState(int maxUses, int used, boolean revoked, SortedMap<String, Response> responses) {
         boolean exists() {
             return maxUses > 0;
@@ -40,7 +43,7 @@ public final class JoinTokenModel
 
     public record TokenNotFound() implements Response {}
 
-    /** The token was valid, but the join was rejected for another reason. No use was consumed. */
+    /** A join rejection that is unrelated to the token. The token was valid. No use was consumed. */
     public record OtherRejection() implements Response {}
 
     public record ReadResult(int used, boolean revoked) implements Response {}

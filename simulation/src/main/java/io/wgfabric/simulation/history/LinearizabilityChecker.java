@@ -46,7 +46,7 @@ public final class LinearizabilityChecker<S, I, O> {
             this.returnEvent = returnEvent;
         }
 
-        /** Removes this event from the list but keeps its links, so that it can be restored. */
+        /** Removes this event from the linked list. The event keeps its own pointers for {@link #relink}. */
         void unlink() {
             if (previous != null) {
                 previous.next = next;
@@ -66,7 +66,7 @@ public final class LinearizabilityChecker<S, I, O> {
         }
     }
 
-    /** A tentatively linearized operation and the state before it, for backtracking. */
+    /** One step of the backtracking search. It holds the chosen operation and the state before it. */
     private record Choice<S>(Event event, S previousState) {}
 
     private record CacheKey<S>(BitSet linearized, S state) {}
@@ -94,7 +94,8 @@ public final class LinearizabilityChecker<S, I, O> {
     }
 
     /**
-     * Checks the operations on each key separately, with a step budget per key, which makes long histories tractable.
+     * Checks linearizability separately for each key. This makes long histories tractable. Each key has its own step
+     * budget.
      */
     public static <S, I, O, K> Map<K, LinearizabilityResult<I, O>> checkPerKey(
             SequentialModel<S, I, O> model,
@@ -109,7 +110,10 @@ public final class LinearizabilityChecker<S, I, O> {
 
     private record TimedEvent(long time, Event event) {}
 
-    /** Links the events in time order. At equal times invocations come first, so such operations are concurrent. */
+    /**
+     * Builds a time-ordered linked list of invocation and response events. At equal times invocations come first, so
+     * such operations are concurrent.
+     */
     private Event buildEventList() {
         List<TimedEvent> events = new ArrayList<>();
         for (int i = 0; i < operations.size(); i++) {
@@ -192,7 +196,7 @@ public final class LinearizabilityChecker<S, I, O> {
         }
     }
 
-    /** Puts an operation's invocation and return events back into the event list, in the opposite order of removal. */
+    /** Puts an operation's two events back into the event list. Reverses the order of removal. */
     private static void unlift(Event invocation) {
         if (invocation.returnEvent != null) {
             invocation.returnEvent.relink();
@@ -206,7 +210,9 @@ public final class LinearizabilityChecker<S, I, O> {
         return List.copyOf(order);
     }
 
-    /** Returns the remaining operations that were invoked before any remaining operation returned. */
+    /**
+     * Returns the operations that could be linearized next. Each was invoked before any remaining operation returned.
+     */
     private List<RecordedOperation<I, O>> candidates() {
         List<RecordedOperation<I, O>> candidates = new ArrayList<>();
         for (Event event = head.next; event != null && !event.isReturn; event = event.next) {

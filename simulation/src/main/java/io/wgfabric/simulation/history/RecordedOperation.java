@@ -3,8 +3,8 @@ package io.wgfabric.simulation.history;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request of a client process and its response, as recorded in a history. An operation without a response is
- * indeterminate: it may take effect at any time after its invocation, or never.
+ * A client's request together with its response, recorded for linearizability checking. An operation without a response
+ * is indeterminate: it may take effect at any time after its invocation, or never.
  *
  * @param process the name of the client process, for diagnostics
  * @param invoked the invocation time, in any unit, on a clock shared by all processes

@@ -19,7 +19,7 @@ public interface SequentialModel<S, I, O> {
      */
     @Nullable S step(S state, I input, @Nullable O output);
 
-    /** Returns whether an observed response is the expected one, or is unknown and so might be. */
+    /** Returns whether an observed response matches the expected one. An unknown (null) response always matches. */
     static boolean matches(@Nullable Object observed, Object expected) {
         return observed == null || observed.equals(expected);
     }

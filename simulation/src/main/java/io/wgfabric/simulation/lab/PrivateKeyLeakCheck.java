@@ -18,8 +18,14 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /** Checks that no node's WireGuard private key appears in another node's data directory, log or process memory. */
-record PrivateKeyLeakCheck(LabReport report) {
+final class PrivateKeyLeakCheck {
     private static final String KEY_FILE = "wireguard.json";
+
+    private final DemoClusterReport report;
+
+    PrivateKeyLeakCheck(DemoClusterReport report) {
+        this.report = report;
+    }
 
     String check(List<FabricNode> nodes) {
         try {
@@ -64,8 +70,8 @@ record PrivateKeyLeakCheck(LabReport report) {
         // As a positive control, the scanner must find each key on its own node.
         boolean scannerWorks = ownKeysFound == nodes.size();
         String details = "data and logs of " + nodes.size() + " nodes, memory of " + processes + " processes";
-        String unreliable = "key scan is unreliable: it should find each node's"
-                + " own private key on that node, but found only " + ownKeysFound;
+        String unreliable = "the leak scan is unreliable: it should find each private key on the node that owns it,"
+                + " but found " + ownKeysFound + " of " + nodes.size();
         String result = !leaks.isEmpty() ? leaks.toString() : scannerWorks ? details : unreliable;
         report.check("Private keys never leave their node", leaks.isEmpty() && scannerWorks, result);
         return "scanned " + details;

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 final class PrivateKeyScanner {
     private static final int CHUNK_BYTES = 1 << 16;
 
-    /** The suffix of the JVM's class data archives, which are skipped: they are large and contain only classes. */
+    /** The file name suffix of JVM class data archives. Scans skip them: they are large and contain only classes. */
     private static final String CDS_ARCHIVE_SUFFIX = ".jsa";
 
     private static final int PREFIX_BYTES = 2;
@@ -25,10 +25,13 @@ final class PrivateKeyScanner {
     private final List<byte[]> secrets = new ArrayList<>();
     private final List<String> labels = new ArrayList<>();
 
-    /** A lookup table of the first two bytes of each secret, which rules out almost every offset in one step. */
+    /** A lookup table of each secret's first two bytes. It lets a scan quickly skip positions that cannot match. */
     private final boolean[] firstPairs = new boolean[1 << (8 * PREFIX_BYTES)];
 
-    /** The third and fourth bytes of each secret, because a key may start with zeros, which match most of memory. */
+    /**
+     * A lookup table of each secret's third and fourth bytes. The first two are not selective enough, because leading
+     * zeros match most of memory.
+     */
     private final boolean[] secondPairs = new boolean[firstPairs.length];
 
     private int maxSecretLength;
@@ -36,7 +39,8 @@ final class PrivateKeyScanner {
     /** Adds a secret to search for, with the label to report when it is found. */
     void addSecret(String label, byte[] bytes) {
         if (bytes.length < 2 * PREFIX_BYTES) {
-            throw new IllegalArgumentException("secret is too short to search for");
+            throw new IllegalArgumentException(
+                    "cannot scan for a leaked secret: the secret is too short to match reliably");
         }
         secrets.add(bytes.clone());
         labels.add(label);
@@ -49,7 +53,7 @@ final class PrivateKeyScanner {
         return (bytes[offset] & 0xff) << 8 | (bytes[offset + 1] & 0xff);
     }
 
-    /** Returns the labels of the secrets found in a file or directory tree. */
+    /** Searches a file or directory tree for known secrets. Returns the labels of those found. */
     Set<String> scanFiles(Path root) throws IOException {
         Set<String> matches = new TreeSet<>();
         if (!Files.exists(root)) {

@@ -30,7 +30,9 @@ public final class Await {
         return true;
     }
 
-    /** Waits until the condition is true and returns the elapsed time, or throws {@link TestClusterException}. */
+    /**
+     * Waits until the condition is true. Returns the elapsed time, or throws {@link TestClusterException} on timeout.
+     */
     public static Duration until(String description, Duration timeout, BooleanSupplier condition) {
         long start = System.nanoTime();
         if (!poll(timeout, condition)) {
@@ -49,7 +51,7 @@ public final class Await {
         return result.get(0);
     }
 
-    /** Sleeps for a duration that is part of the test, such as the length of a fault. */
+    /** Sleeps for a fixed time. Use it for durations that the test defines, such as a fault's length. */
     public static void sleep(Duration duration) {
         long deadline = System.nanoTime() + duration.toNanos();
         for (long remaining = duration.toNanos(); remaining > 0; remaining = deadline - System.nanoTime()) {

@@ -29,7 +29,7 @@ public final class ClockSkewInjector {
         }
     }
 
-    /** Preloads libfaketime, if it is installed, into the machine's main process from its next start. */
+    /** Makes the machine's main process load libfaketime, if available, the next time it starts. */
     public static void install(LocalMachine machine) {
         setOffset(machine, 0);
         // Stale shared memory of a killed process would prevent a new process with the same PID from starting.
@@ -39,11 +39,11 @@ public final class ClockSkewInjector {
                 "FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0");
         String offsetFile = "FAKETIME_TIMESTAMP_FILE=" + machine.disk() + ".clock";
         library()
-                .ifPresent(library -> machine.setWrapper(ExternalCommands.args(
+                .ifPresent(library -> machine.setWrapper(ExternalCommandRunner.args(
                         "sh", "-c", script, "clock", "LD_PRELOAD=" + library, offsetFile, variables)));
     }
 
-    /** Sets the offset of a machine's wall clock, which may be negative. It takes effect within a second. */
+    /** Sets the offset of a machine's wall clock. The offset may be negative and applies within a second. */
     public static void setOffset(LocalMachine machine, long offsetSeconds) {
         machine.logEvent("Clock offset set to " + offsetSeconds + " s");
         machine.sh("printf %+ds $2 >$1.next; mv $1.next $1.clock", machine.disk(), offsetSeconds);

@@ -35,7 +35,7 @@ public final class ContinuousPing implements AutoCloseable {
         directions.add(new Direction(from, file, from.sh(START_SCRIPT, file, interval.toMillis(), target), interval));
     }
 
-    /** Takes ownership of the pings of another stream and returns this stream. */
+    /** Adds the running pings of {@code other} to this instance. Returns this instance. */
     public ContinuousPing and(ContinuousPing other) {
         directions.addAll(other.directions);
         return this;
@@ -49,7 +49,9 @@ public final class ContinuousPing implements AutoCloseable {
                 "ping replies on " + direction.from(), () -> direction.replyCount() >= initialCount + count));
     }
 
-    /** Measures packet loss while an action runs, waiting for replies before and after it. Stops the pings. */
+    /**
+     * Measures packet loss while an action runs. Waits for ping replies before and after the action. Stops the pings.
+     */
     public PingStats measureDuring(Runnable action) {
         try {
             awaitReplies(WARMUP_REPLIES);

@@ -12,7 +12,7 @@ public final class Durations {
 
     private Durations() {}
 
-    /** Formats a duration in seconds with two decimal places, e.g. {@code 1.05 s}. */
+    /** Formats a duration in seconds with two decimal places, such as {@code 1.05 s}. */
     public static String format(Duration duration) {
         return String.format(Locale.ROOT, "%.2f s", duration.toMillis() / MILLIS_PER_SECOND);
     }

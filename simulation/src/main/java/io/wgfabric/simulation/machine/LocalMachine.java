@@ -33,12 +33,12 @@ public class LocalMachine extends TestMachine {
         return address;
     }
 
-    /** Returns the machine's private directory. */
+    /** Returns the directory that serves as this test machine's disk. */
     public final Path disk() {
         return disk;
     }
 
-    /** Returns the data directory, which the main process gets in {@code FABRIC_DATA} and creates. */
+    /** Returns the node's data directory. The main process creates it at the path in {@code FABRIC_DATA}. */
     public final Path dataDirectory() {
         return disk.resolve("data");
     }
@@ -53,40 +53,43 @@ public class LocalMachine extends TestMachine {
         mainCommand = List.copyOf(command);
     }
 
-    /** Sets a wrapper command that runs before each start and then execs the main process. */
+    /**
+     * Sets a wrapper command for starting the main process. The wrapper runs on every start and must exec that process.
+     */
     public final void setWrapper(List<String> command) {
         wrapper = List.copyOf(command);
     }
 
     /** Wraps a command so that it is exec'd inside this machine. */
     protected List<String> wrapCommand(List<String> command) {
-        return ExternalCommands.args("env", "FABRIC_DATA=" + dataDirectory(), command);
+        return ExternalCommandRunner.args("env", "FABRIC_DATA=" + dataDirectory(), command);
     }
 
     @Override
-    public final ExternalCommands.Result run(List<String> command) {
+    public final ExternalCommandRunner.Result run(List<String> command) {
         return run(COMMAND_TIMEOUT, Map.of(), command);
     }
 
-    public final ExternalCommands.Result run(Duration timeout, Map<String, String> environment, List<String> command) {
-        return ExternalCommands.awaitResult(
-                network.launch(() -> ExternalCommands.start(environment, wrapCommand(command))), timeout, command);
+    public final ExternalCommandRunner.Result run(
+            Duration timeout, Map<String, String> environment, List<String> command) {
+        return ExternalCommandRunner.awaitResult(
+                network.launch(() -> ExternalCommandRunner.start(environment, wrapCommand(command))), timeout, command);
     }
 
     @Override
-    public final ExternalCommands.Result runProgram(List<String> arguments) {
-        return run(ExternalCommands.args(mainCommand, arguments));
+    public final ExternalCommandRunner.Result runProgram(List<String> arguments) {
+        return run(ExternalCommandRunner.args(mainCommand, arguments));
     }
 
     /** Starts a background process that runs until it is terminated or the network is closed. */
     public final Process spawn(Map<String, String> environment, Path log, List<String> command) {
-        return network.launch(() -> ExternalCommands.start(environment, log, wrapCommand(command)));
+        return network.launch(() -> ExternalCommandRunner.start(environment, log, wrapCommand(command)));
     }
 
     /** Starts a background process with piped standard input and output. Standard error goes to a log file. */
     public final Process spawnPiped(List<String> command) {
         Path errorLog = network.logDirectory().resolve(name() + "-helpers.log");
-        return network.launch(() -> ExternalCommands.startPiped(Map.of(), errorLog, wrapCommand(command)));
+        return network.launch(() -> ExternalCommandRunner.startPiped(Map.of(), errorLog, wrapCommand(command)));
     }
 
     @Override
@@ -97,7 +100,7 @@ public class LocalMachine extends TestMachine {
         logEvent("Starting");
         outputOffset = logFile().toFile().length();
         paused = false;
-        process = spawn(environment, logFile(), ExternalCommands.args(wrapper, mainCommand, arguments));
+        process = spawn(environment, logFile(), ExternalCommandRunner.args(wrapper, mainCommand, arguments));
     }
 
     /** Appends a timestamped test event to the machine's log. */
@@ -141,7 +144,7 @@ public class LocalMachine extends TestMachine {
     @Override
     public final void kill() {
         logEvent("kill -9");
-        ExternalCommands.awaitExit(process().destroyForcibly());
+        ExternalCommandRunner.awaitExit(process().destroyForcibly());
     }
 
     @Override
@@ -164,7 +167,7 @@ public class LocalMachine extends TestMachine {
     private void signal(String signalName) {
         if (isRunning()) {
             logEvent("kill -" + signalName);
-            ExternalCommands.run("sh", "-c", "kill -" + signalName + " " + pid());
+            ExternalCommandRunner.run("sh", "-c", "kill -" + signalName + " " + pid());
         }
     }
 

@@ -28,7 +28,7 @@ public record ProcessResourceUsage(String name, long residentKib, long anonymous
 
     private static final Pattern FIELD = Pattern.compile("(Name|Pid|VmRSS|RssAnon):\\s+(\\S+).*");
 
-    /** Matches a {@code stat} line: PID, name, eleven ignored fields, then user and system CPU ticks. */
+    /** Matches a line of {@code /proc/PID/stat}. It captures the PID, name, and user and system CPU ticks. */
     private static final Pattern STAT = Pattern.compile("(\\d+) \\((.*)\\) \\S(?: -?\\d+){10} (\\d+) (\\d+) .*");
 
     /** The length of a clock tick. USER_HZ is 100 on every Linux platform that runs Java. */

@@ -12,7 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** File utilities for the test kit that report I/O errors as {@link TestClusterException}. */
+/** File utilities for tests. They report I/O errors as {@link TestClusterException}. */
 public final class TestFiles {
     public static final Path TEMP_DIRECTORY = Path.of(System.getProperty("java.io.tmpdir"));
 

@@ -34,15 +34,15 @@ public abstract class TestMachine {
     public abstract Address address();
 
     /** Runs a command and waits up to one minute for it to exit. */
-    public abstract ExternalCommands.Result run(List<String> command);
+    public abstract ExternalCommandRunner.Result run(List<String> command);
 
     /** Runs the main executable as a one-off command, such as {@code fabric status}, and waits for it to exit. */
-    public abstract ExternalCommands.Result runProgram(List<String> arguments);
+    public abstract ExternalCommandRunner.Result runProgram(List<String> arguments);
 
     /** Starts the main process with the existing disk contents. Does not wait for it to be ready. */
     public abstract void start(Map<String, String> environment, List<String> arguments);
 
-    /** Returns the exit status of the main process: empty while it is running, and 0 before the first start. */
+    /** Returns the exit status of the main process. Empty while it is running, and 0 before the first start. */
     public abstract OptionalInt exitStatus();
 
     /** Returns the PID of the main process, as seen inside the machine. */
@@ -67,7 +67,7 @@ public abstract class TestMachine {
     /** Reconnects the machine to the network with the same address. */
     public abstract void reconnect();
 
-    /** Sets the machine's relative CPU weight, if supported, so that CPU contention does not delay its replies. */
+    /** Sets the machine's CPU scheduling weight, if supported. A high weight keeps it responsive on a busy host. */
     public void setCpuWeight(int weight) {}
 
     public final boolean isRunning() {
@@ -80,19 +80,19 @@ public abstract class TestMachine {
         return exitStatus().orElseThrow();
     }
 
-    public final ExternalCommands.Result run(String... command) {
+    public final ExternalCommandRunner.Result run(String... command) {
         return run(List.of(command));
     }
 
-    public final ExternalCommands.Result runChecked(String... command) {
-        return ExternalCommands.runChecked(run(command), List.of(command));
+    public final ExternalCommandRunner.Result runChecked(String... command) {
+        return ExternalCommandRunner.runChecked(run(command), List.of(command));
     }
 
     /** Runs a shell script with positional arguments and returns its stripped output. Throws if it fails. */
     public final String sh(String script, Object... arguments) {
-        ExternalCommands.Result result =
-                run(ExternalCommands.args("sh", "-ec", script, name, ExternalCommands.args(arguments)));
-        return ExternalCommands.runChecked(result, script.lines().limit(1).toList())
+        ExternalCommandRunner.Result result =
+                run(ExternalCommandRunner.args("sh", "-ec", script, name, ExternalCommandRunner.args(arguments)));
+        return ExternalCommandRunner.runChecked(result, script.lines().limit(1).toList())
                 .out()
                 .strip();
     }
@@ -111,8 +111,8 @@ public abstract class TestMachine {
      * second, because each ping passes through WireGuard four times and more would only queue for the CPU.
      */
     public final Set<Address> unreachable(Collection<Address> targets) {
-        ExternalCommands.Result result =
-                run(ExternalCommands.args("fping", "-a", "-r1", "-B1", "-t500", "-i10", targets));
+        ExternalCommandRunner.Result result =
+                run(ExternalCommandRunner.args("fping", "-a", "-r1", "-B1", "-t500", "-i10", targets));
         // Exit status 1 means that some targets are unreachable.
         if (result.status() > 1) {
             throw new TestClusterException("fping failed on " + name + ": " + result.reason());

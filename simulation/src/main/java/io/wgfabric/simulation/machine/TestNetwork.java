@@ -41,7 +41,10 @@ public abstract class TestNetwork implements AutoCloseable {
         return network;
     }
 
-    /** Adds a machine for a node, given a short alphanumeric name and its 1-based index among those with its role. */
+    /**
+     * Adds a machine for a node. {@code name} must be short and alphanumeric. {@code number} is the node's 1-based
+     * index among the nodes with the same role.
+     */
     public abstract TestMachine add(String name, Role role, int number);
 
     /** Returns a machine's address in the subnet. Managers start at .0.11 and peers at .1.1. */
@@ -68,7 +71,7 @@ public abstract class TestNetwork implements AutoCloseable {
         return Files.exists(directory) ? List.of(directory.toString()) : List.of();
     }
 
-    /** Removes implementation-specific resources other than processes and files. */
+    /** Cleans up the test machines when the network is closed. This class already handles processes and files. */
     protected void removeMachines() {}
 
     protected final void closeOnShutdown() {
@@ -96,7 +99,7 @@ public abstract class TestNetwork implements AutoCloseable {
         if (!closed) {
             closed = true;
             processes.forEach(Process::destroyForcibly);
-            processes.forEach(ExternalCommands::awaitExit);
+            processes.forEach(ExternalCommandRunner::awaitExit);
             removeMachines();
             TestFiles.deleteRecursively(directory);
         }

@@ -1,15 +1,15 @@
 package io.wgfabric.simulation.netns;
 
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Gives managers small ext4 disks on loop devices, so that tests can fill them or make them fail and become read-only.
- * Each disk is mounted only in its manager's mount namespace, so no other process keeps a failed disk busy. Requires
- * root and e2fsprogs.
+ * Injects disk faults into managers. Each manager gets a small ext4 disk on a loop device. Tests can fill the disk, or
+ * make it fail and become read-only. Each disk is mounted only in its manager's mount namespace, so no other process
+ * keeps a failed disk busy. Requires root and e2fsprogs.
  */
 public final class DiskFaultInjector {
     /**
@@ -33,13 +33,13 @@ public final class DiskFaultInjector {
         setWritable(host, true);
     }
 
-    /** Sets whether the disk is mounted read-write from the next start. */
+    /** Sets whether a host's disk is writable. Takes effect when the host's process next starts. */
     public static void setWritable(NamespaceHost host, boolean writable) {
         host.setWrapper(mountCommand(host, writable));
     }
 
     private static List<String> mountCommand(NamespaceHost host, boolean writable) {
-        return ExternalCommands.args("sh", "-c", MOUNT_SCRIPT, writable ? "rw" : "ro", image(host), host.disk());
+        return ExternalCommandRunner.args("sh", "-c", MOUNT_SCRIPT, writable ? "rw" : "ro", image(host), host.disk());
     }
 
     public static void fill(NamespaceHost host) {

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Injects partitions, packet loss and latency between hosts, without any link state change that the hosts could detect.
- * Requires nft and tc. Thread-safe.
+ * Injects network faults between hosts. Partitions, packet loss and latency cause no link state change that the hosts
+ * could detect. Requires nft and tc. Thread-safe.
  */
 public final class LinkFaultInjector {
     /** A one-way partition in which {@code to} receives no packets from {@code from}. */
@@ -22,7 +22,7 @@ public final class LinkFaultInjector {
         }
         """;
 
-    /** The script that adds latency with netem, or with a queuing rate limit if the kernel lacks netem. */
+    /** The script that adds network latency. It uses netem, or a queuing rate limit if netem is missing. */
     private static final String DELAY_SCRIPT = "tc qdisc replace dev eth0 root netem delay 60ms 40ms"
             + " || tc qdisc replace dev eth0 root tbf rate 400kbit burst 16kb latency 400ms";
 
@@ -30,17 +30,20 @@ public final class LinkFaultInjector {
     private final Set<NamespaceHost> isolatedHosts = new HashSet<>();
     private final Set<NamespaceHost> degradedHosts = new HashSet<>();
 
-    /** Limits TCP send buffers to 64 KiB, so that writes to a dead host block without megabytes of load. */
+    /** Limits a host's TCP send buffers to 64 KiB. Writes to a dead host then block after only a little data. */
     public static void shrinkSendBuffers(NamespaceHost host) {
         host.sh("echo 4096 16384 65536 >/proc/sys/net/ipv4/tcp_wmem");
     }
 
-    /** Makes a host drop unresponsive TCP connections after about 3 s, so that measurements exclude long timeouts. */
+    /** Shortens a host's TCP retransmission timeout to about 3 s. This keeps long timeouts out of the measurements. */
     public static void shortenTcpTimeout(NamespaceHost host) {
         host.sh("echo 3 >/proc/sys/net/ipv4/tcp_retries2");
     }
 
-    /** Sets whether all traffic to and from a host is dropped, as if a cable behind its switch were unplugged. */
+    /**
+     * Sets whether all traffic to and from a host is dropped. The host's link stays up, as if a cable behind its switch
+     * were unplugged.
+     */
     public synchronized void setIsolated(NamespaceHost host, boolean isolated) {
         if (isolated ? isolatedHosts.add(host) : isolatedHosts.remove(host)) {
             apply(host);

@@ -2,7 +2,7 @@ package io.wgfabric.simulation.netns;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Files;
@@ -19,7 +19,7 @@ public final class NamespaceHost extends LocalMachine {
     private volatile Address address;
     private volatile String savedRoutes = "";
 
-    /** The PID of the process that holds this host's private mounts, or 0 if it has none. */
+    /** The PID of the process that keeps this host's mount namespace alive. Zero if there is no such process. */
     private volatile long overlayPid;
 
     NamespaceHost(NamespaceNetwork network, String name, Address address) {
@@ -29,7 +29,7 @@ public final class NamespaceHost extends LocalMachine {
         runDirectory = network.directory().resolve("run").resolve(name);
         // Userspace WireGuard creates this directory at startup and has no option to change its location.
         TestFiles.createDirectories(socketDirectory());
-        NetworkNamespaces.add(namespace);
+        NetworkNamespaceManager.add(namespace);
     }
 
     @Override
@@ -52,14 +52,15 @@ public final class NamespaceHost extends LocalMachine {
         return namespace;
     }
 
-    /** Runs a command in this host's network namespace, and in a new session so that Ctrl-C does not reach it. */
+    /** Wraps a command to run in this host's network namespace. A new session shields the command from Ctrl-C. */
     @Override
     protected List<String> wrapCommand(List<String> command) {
         if (overlayPid != 0) {
-            return ExternalCommands.args("nsenter", "-t", overlayPid, "-m", "-n", "setsid", super.wrapCommand(command));
+            return ExternalCommandRunner.args(
+                    "nsenter", "-t", overlayPid, "-m", "-n", "setsid", super.wrapCommand(command));
         }
         String script = "mount --bind \"$0\" /run && exec setsid \"$@\"";
-        return ExternalCommands.args(
+        return ExternalCommandRunner.args(
                 "ip", "netns", "exec", namespace, "sh", "-c", script, runDirectory, super.wrapCommand(command));
     }
 
@@ -75,12 +76,18 @@ public final class NamespaceHost extends LocalMachine {
         sh("grep -v \" $1\\$\" /etc/hosts >/run/hosts; echo $2 $1 | cat /run/hosts - >/etc/hosts", name, target);
     }
 
-    /** Gives processes started later on this host a private, writable copy of a file or directory in {@code /etc}. */
+    /**
+     * Gives this host a private, writable copy of an {@code /etc} file or directory. Only processes started later see
+     * the copy.
+     */
     public void copyEtcEntry(String name) {
-        NetworkNamespaces.copyEtcEntry(namespace, name);
+        NetworkNamespaceManager.copyEtcEntry(namespace, name);
     }
 
-    /** Unpacks a Debian package into private overlays of {@code /etc} and {@code /usr}, which later commands use. */
+    /**
+     * Installs a Debian package on this simulated host only. It is unpacked into private overlay mounts of {@code /etc}
+     * and {@code /usr}, which later commands use.
+     */
     public void installPackage(String name) {
         String script = """
         cd $0; mkdir layers; mount -t tmpfs tmpfs layers; cp /etc/hosts .
@@ -94,15 +101,15 @@ public final class NamespaceHost extends LocalMachine {
         """;
         // A systemd component must match the installed systemd version.
         String version = name.startsWith("systemd") ? "=" + sh("dpkg-query -W -f '${Version}' systemd") : "";
-        ExternalCommands.runChecked("env", "-C", disk().toString(), "apt-get", "download", name + version);
-        Process holder = spawnPiped(ExternalCommands.args("sh", "-ec", script, disk()));
+        ExternalCommandRunner.runChecked("env", "-C", disk().toString(), "apt-get", "download", name + version);
+        Process holder = spawnPiped(ExternalCommandRunner.args("sh", "-ec", script, disk()));
         Await.until(
                 "package " + name + " to be unpacked", COMMAND_TIMEOUT, () -> Files.exists(disk().resolve("unpacked")));
         overlayPid = holder.pid();
     }
 
     public List<ProcessHandle> processes() {
-        return NetworkNamespaces.processes(namespace);
+        return NetworkNamespaceManager.processes(namespace);
     }
 
     // Each nice level changes a thread's CPU share by a factor of 1.25, and new threads inherit it.
@@ -117,13 +124,13 @@ public final class NamespaceHost extends LocalMachine {
 
     /** Simulates a power failure by killing all processes and deleting the WireGuard interfaces. */
     public void powerOff() {
-        NetworkNamespaces.killProcesses(List.of(namespace));
+        NetworkNamespaceManager.killProcesses(List.of(namespace));
         awaitExit();
         // Kernel WireGuard interfaces outlive the processes that created them.
         run("sh", "-c", "ip link delete wgf0; ip link delete wgf1");
     }
 
-    /** Takes the link down and saves the default routes, which the kernel removes with it. */
+    /** Takes this host's network interface down. Saves the default routes first, because the kernel removes them. */
     @Override
     public void disconnect() {
         savedRoutes = sh("for v in 4 6; do ip -$v route show default dev eth0; done; ip link set eth0 down");

@@ -4,8 +4,8 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.DebianPackages;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.DebianPackageInstaller;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.machine.TestNetwork;
@@ -78,13 +78,13 @@ public final class NamespaceNetwork extends TestNetwork {
             return Optional.of("network namespaces require Linux");
         }
         for (String program : PACKAGES.keySet()) {
-            if (!ExternalCommands.isInstalled(program)) {
+            if (!ExternalCommandRunner.isInstalled(program)) {
                 return Optional.of("'" + program + "' is not installed");
             }
         }
         TestNetworkNamePrefix probe = TestNetworkNamePrefix.next();
-        ExternalCommands.Result result = ExternalCommands.run("ip", "netns", "add", probe.namespace("net"));
-        ExternalCommands.run("ip", "netns", "del", probe.namespace("net"));
+        ExternalCommandRunner.Result result = ExternalCommandRunner.run("ip", "netns", "add", probe.namespace("net"));
+        ExternalCommandRunner.run("ip", "netns", "del", probe.namespace("net"));
         return result.ok() ? Optional.empty() : Optional.of("cannot create network namespaces: " + result.reason());
     }
 
@@ -92,13 +92,16 @@ public final class NamespaceNetwork extends TestNetwork {
         return open(topology, DEFAULT_LOG_DIRECTORY, line -> {});
     }
 
-    /** Creates a network of namespaces, first installing any missing programs on Debian. Throws unless run as root. */
+    /**
+     * Creates a test network from Linux network namespaces. On Debian, first installs any missing programs. Throws
+     * unless run as root.
+     */
     public static NamespaceNetwork open(Topology topology, Path logDirectory, Consumer<String> progress) {
-        if (!ExternalCommands.run("id", "-u").out().strip().equals("0")) {
+        if (!ExternalCommandRunner.run("id", "-u").out().strip().equals("0")) {
             throw new TestClusterException(
                     "creating network namespaces and WireGuard interfaces requires root; use sudo");
         }
-        DebianPackages.ensureInstalled(PACKAGES, progress);
+        DebianPackageInstaller.ensureInstalled(PACKAGES, progress);
         unavailableReason().ifPresent(reason -> {
             throw new TestClusterException("cannot run a test cluster on this host: " + reason);
         });
@@ -108,11 +111,11 @@ public final class NamespaceNetwork extends TestNetwork {
         return new NamespaceNetwork(topology, logDirectory);
     }
 
-    /** Removes the test networks left behind by killed processes, and returns their number. */
+    /** Removes the test networks that killed processes left behind. Returns how many were removed. */
     static int removeAbandoned() {
         List<TestNetworkRegistry.AbandonedNetwork> abandoned = TestNetworkRegistry.abandoned();
         for (TestNetworkRegistry.AbandonedNetwork lab : abandoned) {
-            NetworkNamespaces.remove(namespaces(lab.id()));
+            NetworkNamespaceManager.remove(namespaces(lab.id()));
             TestFiles.deleteRecursively(lab.directory());
             TestNetworkRegistry.remove(lab.id());
         }
@@ -120,22 +123,22 @@ public final class NamespaceNetwork extends TestNetwork {
     }
 
     private static List<String> namespaces(TestNetworkNamePrefix id) {
-        return NetworkNamespaces.list().stream()
+        return NetworkNamespaceManager.list().stream()
                 .filter(name -> TestNetworkNamePrefix.ofNamespace(name).equals(Optional.of(id)))
                 .toList();
     }
 
-    /** Installs the WireGuard tools if necessary, and describes the implementation that nodes will use. */
+    /** Installs the WireGuard tools if necessary. Returns a description of the implementation that nodes will use. */
     public String ensureWireGuard(Consumer<String> progress) {
-        DebianPackages.ensureInstalled(Map.of("wg", "wireguard-tools"), progress);
+        DebianPackageInstaller.ensureInstalled(Map.of("wg", "wireguard-tools"), progress);
         if (kernelHasWireGuard()) {
             return "kernel WireGuard";
         }
         String program = System.getenv().getOrDefault(USERSPACE_VARIABLE, "");
         if (program.isBlank()) {
             program = "wireguard-go";
-            DebianPackages.ensureInstalled(Map.of(program, program), progress);
-        } else if (!ExternalCommands.isInstalled(program)) {
+            DebianPackageInstaller.ensureInstalled(Map.of(program, program), progress);
+        } else if (!ExternalCommandRunner.isInstalled(program)) {
             throw new TestClusterException("'" + program + "' (set in " + USERSPACE_VARIABLE + ") is not installed");
         }
         if (!Files.exists(Path.of("/dev/net/tun"))) {
@@ -170,7 +173,7 @@ public final class NamespaceNetwork extends TestNetwork {
         return addBehind(backbone, name, address);
     }
 
-    /** Adds a host that is reachable only through the given router, on which {@link NatRouter} can enable NAT. */
+    /** Adds a host that is reachable only through the given router. {@link NatRouter} can enable NAT on the router. */
     public NamespaceHost addBehind(NamespaceHost router, String name, String address) {
         NamespaceHost host = connect(router, name, Address.parse(address));
         // The kernel can take a second to detect the carrier and drops packets until then.
@@ -187,13 +190,13 @@ public final class NamespaceNetwork extends TestNetwork {
         ports.put(host, port);
         // Run this outside the hosts, because their private /run hides the namespace names.
         String script = "ip -n $0 link add $1 up type veth peer name eth0 netns $2";
-        ExternalCommands.runChecked("sh", "-c", script, router.namespace(), port.name(), host.namespace());
+        ExternalCommandRunner.runChecked("sh", "-c", script, router.namespace(), port.name(), host.namespace());
         host.sh("ip link set lo up; ip link set eth0 up");
         addAddress(host, address);
         return host;
     }
 
-    /** Removes the default route of a host behind a router, so that it can reply only to the router. */
+    /** Removes a host's default route. The host can then reply only to its router. */
     public void restrictToRouter(NamespaceHost host) {
         host.sh("ip route del default; ip route add $1 dev eth0", gateway(port(host), true));
     }
@@ -202,7 +205,7 @@ public final class NamespaceNetwork extends TestNetwork {
         return Objects.requireNonNull(ports.get(host), "host belongs to a different network");
     }
 
-    /** Returns the gateway address that a router presents to its hosts, which differs from its own gateway. */
+    /** Returns the default gateway for the hosts behind a router. Nested routers use different addresses. */
     private String gateway(RouterPort port, boolean v4) {
         return (v4 ? "169.254.%d.1" : "fd00:169:254:%d::1").formatted(port.router() == backbone ? 1 : 2);
     }
@@ -225,7 +228,10 @@ public final class NamespaceNetwork extends TestNetwork {
         }
     }
 
-    /** Adds a route for the address on the host's router, and a default route on the host. */
+    /**
+     * Sets up routing between a host and its router. The router gets a route to the address, and the host gets a
+     * default route.
+     */
     private void addRoutes(NamespaceHost host, Address address) {
         RouterPort port = port(host);
         String gateway = gateway(port, address.isV4());
@@ -251,12 +257,12 @@ public final class NamespaceNetwork extends TestNetwork {
 
     @Override
     protected void removeMachines() {
-        NetworkNamespaces.remove(namespaces(id));
+        NetworkNamespaceManager.remove(namespaces(id));
         TestNetworkRegistry.remove(id);
     }
 
     @Override
     public List<String> leakedResources() {
-        return ExternalCommands.args(namespaces(id), super.leakedResources());
+        return ExternalCommandRunner.args(namespaces(id), super.leakedResources());
     }
 }

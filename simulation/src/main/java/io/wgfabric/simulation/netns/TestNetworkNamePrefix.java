@@ -5,7 +5,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A unique prefix for the names of one test network's resources: its creator's PID and a sequence number. */
+/**
+ * A unique name prefix for the resources of one test network. It consists of the creator's PID and a sequence number.
+ */
 public record TestNetworkNamePrefix(long pid, int number) {
     private static final AtomicInteger NEXT = new AtomicInteger(1);
     private static final Pattern PATTERN = Pattern.compile("fab([0-9]{1,9})n([0-9]{1,6})");

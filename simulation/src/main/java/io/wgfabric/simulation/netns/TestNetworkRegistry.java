@@ -18,7 +18,10 @@ import java.util.stream.Stream;
 final class TestNetworkRegistry {
     private static final Path DIRECTORY = Path.of("/run/fabric-lab");
 
-    /** The index of the start time among the fields after the name in {@code /proc/PID/stat} (field 22 in proc(5)). */
+    /**
+     * The index of the process start time in {@code /proc/PID/stat}. Counting starts after the process name. This is
+     * field 22 in proc(5).
+     */
     private static final int START_FIELD = 19;
 
     private TestNetworkRegistry() {}
@@ -81,7 +84,7 @@ final class TestNetworkRegistry {
         }
     }
 
-    /** Returns the start time of a process in ticks since boot, which distinguishes processes that reuse a PID. */
+    /** Returns the start time of a process, in ticks since boot. This distinguishes processes that reuse a PID. */
     private static Optional<String> startTime(long pid) {
         try {
             String stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"));

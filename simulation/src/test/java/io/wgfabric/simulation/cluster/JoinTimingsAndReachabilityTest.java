@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the test kit evaluates join timings and mesh reachability, and that it redacts join tokens. */
+/** Tests the helpers that measure join timings and mesh reachability. Also tests the redaction of join tokens. */
 final class JoinTimingsAndReachabilityTest {
     @Test
     void measuresJoinTimingsFromProcessStart() {

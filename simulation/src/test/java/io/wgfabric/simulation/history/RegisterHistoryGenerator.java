@@ -17,7 +17,10 @@ final class RegisterHistoryGenerator {
 
     private RegisterHistoryGenerator() {}
 
-    /** Generates a history in which each operation takes effect at a distinct time between invocation and return. */
+    /**
+     * Generates a random linearizable history. Each operation takes effect at a distinct time between its invocation
+     * and its return.
+     */
     static List<RecordedOperation<Request, Response>> generate(Random random, int processes, int count) {
         List<RecordedOperation<Request, Response>> history = new ArrayList<>();
         long[] idleAt = new long[processes];

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.PingStats;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.nio.file.Files;
@@ -34,7 +34,7 @@ final class NamespaceTestNetworkTest {
     @ParameterizedTest
     @EnumSource
     void hostsReachEachOtherAndCloseRemovesEverything(NamespaceNetwork.Topology topology) {
-        String hostAddresses = ExternalCommands.runChecked("ip", "addr").out();
+        String hostAddresses = ExternalCommandRunner.runChecked("ip", "addr").out();
         Path directory;
         String id;
         Process sleeper;
@@ -48,7 +48,7 @@ final class NamespaceTestNetworkTest {
             assertEquals(Set.of(UNASSIGNED), one.unreachable(List.of(TWO, UNASSIGNED)));
             assertEquals(Set.of(), two.unreachable(List.of(ONE)));
             assertEquals(List.of(ONE), addressesOf(one, "eth0"));
-            String addressesNow = ExternalCommands.runChecked("ip", "addr").out();
+            String addressesNow = ExternalCommandRunner.runChecked("ip", "addr").out();
             assertEquals(hostAddresses, addressesNow, "the real host's addresses must not change");
 
             sleeper = one.spawnPiped(List.of("sleep", "1000"));
@@ -58,7 +58,7 @@ final class NamespaceTestNetworkTest {
         assertThrows(TestClusterException.class, command, "commands must fail after the network is closed");
         assertFalse(sleeper.isAlive());
         assertFalse(Files.exists(directory));
-        assertTrue(NetworkNamespaces.list().stream().noneMatch(name -> name.startsWith(id)));
+        assertTrue(NetworkNamespaceManager.list().stream().noneMatch(name -> name.startsWith(id)));
     }
 
     private static List<Address> addressesOf(NamespaceHost host, String name) {
@@ -113,16 +113,16 @@ final class NamespaceTestNetworkTest {
         TestNetworkNamePrefix labId = new TestNetworkNamePrefix(owner.pid(), 1);
         Path directory = Files.createTempDirectory("fabric-lab-");
         TestNetworkRegistry.add(labId, directory);
-        ExternalCommands.runChecked("ip", "netns", "add", labId.namespace("p1"));
+        ExternalCommandRunner.runChecked("ip", "netns", "add", labId.namespace("p1"));
 
         NamespaceNetwork.removeAbandoned();
         assertTrue(
-                NetworkNamespaces.list().contains(labId.namespace("p1")),
+                NetworkNamespaceManager.list().contains(labId.namespace("p1")),
                 "the namespace must remain while its owner is running");
 
         owner.destroyForcibly().waitFor();
         assertTrue(NamespaceNetwork.removeAbandoned() >= 1);
-        assertFalse(NetworkNamespaces.list().contains(labId.namespace("p1")));
+        assertFalse(NetworkNamespaceManager.list().contains(labId.namespace("p1")));
         assertFalse(Files.exists(directory));
     }
 

@@ -21,7 +21,7 @@ final class AgentSimulator {
 
     private final StateMachineWorkload workload;
     private final List<SimulatedAgent> agents = new ArrayList<>();
-    /** The network configuration that each manager last published since it started. */
+    /** The last netmap that each manager has published. Only netmaps since the manager's last start count. */
     private final Map<String, Netmap> published = new HashMap<>();
 
     private final Map<Long, Netmap> expectedNetmaps = new HashMap<>();
@@ -37,7 +37,7 @@ final class AgentSimulator {
         }
     }
 
-    /** Returns the network configuration that the committed state yields at a revision, or null before bootstrap. */
+    /** Returns the expected netmap at a committed state revision. Null before bootstrap. */
     @Nullable Netmap expectedNetmap(long revision) {
         return expectedNetmaps.computeIfAbsent(revision, number -> netmap(workload.checker.stateAt(number)));
     }
@@ -83,7 +83,7 @@ final class AgentSimulator {
         }
     }
 
-    /** Makes the agent's manager send it the network configuration for that manager's current state. */
+    /** Sends a simulated agent the current netmap of its manager. */
     private void publish(SimulatedCluster cluster, SimulatedAgent agent) {
         SimulatedRaftMember member = cluster.member(agent.manager());
         SimulatedProcess process = member == null ? null : member.process();
@@ -109,7 +109,7 @@ final class AgentSimulator {
         }
     }
 
-    /** Disconnects a crashed manager's agents and forgets what it has published. */
+    /** Disconnects the agents of a crashed manager. Also forgets the netmaps that the manager published. */
     void onManagerCrash(String manager) {
         published.remove(manager);
         for (SimulatedAgent agent : agents) {

@@ -16,7 +16,7 @@ import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.state.FeatureLevels;
@@ -106,7 +106,7 @@ final class CommandGenerator {
                 NodeId.of(number),
                 role,
                 null,
-                new NodeKeys(key(2 * number), key(2 * number + 1)),
+                new NodePublicKeys(key(2 * number), key(2 * number + 1)),
                 ENDPOINTS,
                 role == Role.MGMT ? new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null) : null);
         return new GeneratedCommand(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), join);

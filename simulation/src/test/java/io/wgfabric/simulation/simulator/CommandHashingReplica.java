@@ -3,7 +3,7 @@ package io.wgfabric.simulation.simulator;
 import java.nio.ByteBuffer;
 import java.util.function.Supplier;
 
-/** A minimal replica whose state is a hash of all applied commands, so that any divergence is cheap to detect. */
+/** A minimal replica that only hashes the applied commands. The hash makes divergence cheap to detect. */
 final class CommandHashingReplica implements SimulatedReplica {
     private final String member;
     private final RaftSafetyChecker checker;

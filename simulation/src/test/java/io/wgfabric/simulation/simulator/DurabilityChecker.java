@@ -20,7 +20,7 @@ final class DurabilityChecker {
     private @Nullable String vote;
     private boolean probation = true;
     private long snapshotIndex;
-    /** The term of each entry by index, or 0 if only a snapshot covers the entry. */
+    /** The Raft term of each log entry, by index. Zero for an entry that exists only in a snapshot. */
     private long[] terms = new long[64];
 
     private long lastIndex;
@@ -118,8 +118,10 @@ final class DurabilityChecker {
     }
 
     /**
-     * Checks that the Raft state recovered from disk matches what was acknowledged, and returns the new baseline. Any
-     * prefix of the writes of the interrupted step ({@code inFlight}) may be present.
+     * Checks that a restarted member recovered all acknowledged Raft writes from disk. Any prefix of the writes that
+     * the crash interrupted ({@code inFlight}) may also be present.
+     *
+     * @return a checker that starts from the recovered state
      */
     DurabilityChecker verifyRestored(String member, PersistentRaftState restored, @Nullable RaftEffects inFlight) {
         DurabilityChecker expected = new DurabilityChecker(this);

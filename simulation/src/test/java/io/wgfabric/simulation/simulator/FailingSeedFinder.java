@@ -9,7 +9,8 @@ import java.util.function.Function;
 public final class FailingSeedFinder implements Function<long[], String> {
 
     /**
-     * Returns the first failing seed and its violation, or an empty string if all seeds pass.
+     * Runs a simulation for each random seed in a range. Returns the first failing seed and its invariant violation, or
+     * an empty string if all seeds pass.
      *
      * @param range the first seed, the number of seeds, and 1 to run the real state machine or 0 for Raft alone
      */

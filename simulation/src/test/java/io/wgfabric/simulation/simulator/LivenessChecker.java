@@ -10,11 +10,17 @@ import java.util.SplittableRandom;
  * dissertation, sections 9.6, 4.2.3 and 6.2).
  */
 final class LivenessChecker {
-    /** Election timeouts allowed for a commit: two for a deposed leader to step down, the rest for split votes. */
+    /**
+     * The time limit for a commit, in election timeouts. It allows two for a leader to step down and the rest for split
+     * votes.
+     */
     static final int COMMIT_TIMEOUTS = 20;
 
     static final int STABILITY_TIMEOUTS = 12;
-    /** Leader changes allowed after a command has committed. A member with a higher term may still force one. */
+    /**
+     * The number of leader changes tolerated while the cluster should be stable. That period starts once a command has
+     * committed. A member with a higher term may still force one.
+     */
     static final int MAX_LEADER_CHANGES = 1;
 
     private static final int ROUNDS_BETWEEN_COMMANDS = 8;
@@ -33,7 +39,10 @@ final class LivenessChecker {
         scheduler = new RoundRobinScheduler(cluster, random);
     }
 
-    /** Runs the cluster until a command commits and then, optionally, checks that the leader stays in place. */
+    /**
+     * Runs the cluster until a command commits. If {@code checkStability} is set, then checks that the leader is
+     * stable.
+     */
     void check(boolean checkStability) {
         cluster.members().forEach(member -> member.setClockAccurate(true));
         long startMillis = cluster.now();
@@ -80,7 +89,10 @@ final class LivenessChecker {
         }
     }
 
-    /** Throws a liveness violation, unless a membership change has left the connected members without a majority. */
+    /**
+     * Reports a liveness violation. Does nothing if the connected members are no longer a quorum after a membership
+     * change.
+     */
     private void fail(String message) {
         if (cluster.isQuorum(connected::contains)) {
             throw new InvariantViolationException(

@@ -70,7 +70,10 @@ class PartitionLivenessTest {
         return new SimulatedCluster(new SimulationScenario(seed, SimulationProfile.faultFree(members), List.of()));
     }
 
-    /** Checks liveness if the partition pattern leaves a connected majority, and returns whether it does. */
+    /**
+     * Checks that the cluster makes progress when the given links are blocked. Skips the check and returns false if no
+     * connected majority remains.
+     */
     private static boolean checkPattern(long seed, boolean[][] blocked) {
         Set<String> connected = connectedMajority(blocked);
         if (connected.isEmpty()) {

@@ -44,7 +44,10 @@ final class PostFaultRecoveryChecker {
         }
     }
 
-    /** Runs one round, submits a command if there is a leader, and returns the log index that must commit. */
+    /**
+     * Runs one simulation round on all Raft members. Returns the log index that must be committed for the cluster to
+     * count as recovered.
+     */
     private long runRound(int round, long previousTarget) {
         scheduler.runRound();
         cluster.workload.agents.runRound(cluster, random);

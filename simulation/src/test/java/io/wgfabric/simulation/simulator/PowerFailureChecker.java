@@ -6,7 +6,7 @@ import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.SnapshotStore;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -32,7 +32,7 @@ public final class PowerFailureChecker implements Function<long[], String> {
         static LoopMount of(Path device, Path directory) throws IOException {
             Files.createDirectories(directory);
             // By default, the kernel would commit the journal every 5 s.
-            ExternalCommands.runChecked(
+            ExternalCommandRunner.runChecked(
                     "mount", "-t", "ext4", "-o", "loop,commit=300", device.toString(), directory.toString());
             return new LoopMount(directory);
         }
@@ -43,16 +43,19 @@ public final class PowerFailureChecker implements Function<long[], String> {
 
         @Override
         public void close() {
-            ExternalCommands.runChecked("umount", directory.toString());
+            ExternalCommandRunner.runChecked("umount", directory.toString());
         }
     }
 
     static boolean isSupported() {
-        return ExternalCommands.isInstalled("mkfs.ext4")
-                && ExternalCommands.run("losetup", "--find").ok();
+        return ExternalCommandRunner.isInstalled("mkfs.ext4")
+                && ExternalCommandRunner.run("losetup", "--find").ok();
     }
 
-    /** Returns a description of the first acknowledged write that was lost, or an empty string if none was. */
+    /**
+     * Checks that no acknowledged write is lost in a power failure. Returns a description of the first lost write, or
+     * an empty string.
+     */
     @Override
     public String apply(long[] unused) {
         try {
@@ -71,7 +74,7 @@ public final class PowerFailureChecker implements Function<long[], String> {
         try (RandomAccessFile file = new RandomAccessFile(device.toFile(), "rw")) {
             file.setLength(DEVICE_BYTES);
         }
-        ExternalCommands.runChecked("mkfs.ext4", "-q", device.toString());
+        ExternalCommandRunner.runChecked("mkfs.ext4", "-q", device.toString());
         try (LoopMount disk = LoopMount.of(device, directory.resolve("disk"));
                 WriteAheadLog wal = disk.open()) {
             wal.saveHardState(new RaftEffects.HardState(7, "b"));

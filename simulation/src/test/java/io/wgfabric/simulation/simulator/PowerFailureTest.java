@@ -26,14 +26,17 @@ class PowerFailureTest {
         assertEquals("", new PowerFailureChecker().apply(new long[0]));
     }
 
-    /** Removes an fsync call and expects data loss. The simulator cannot catch this, because it replaces the disk. */
+    /**
+     * Tests that a missing fsync call is detected as data loss. The simulator cannot catch this bug, because it
+     * replaces the disk.
+     */
     @ParameterizedTest
     @CsvSource({
         "file contents are never fsynced, channel.force(metadata);",
         "directory changes are never fsynced, channel.force(true);"
     })
     void powerFailureKillsMissingFsyncMutant(String name, String snippet, @TempDir Path directory) throws Exception {
-        String file = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/wal/FileSystemDisk.java";
+        String file = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/wal/FileSystemRaftDisk.java";
         String failure = new SourceMutation(name, file, snippet, "", false, 0)
                 .run(Path.of("..").toAbsolutePath().normalize(), directory, PowerFailureChecker.class);
         System.getLogger(PowerFailureTest.class.getName()).log(System.Logger.Level.INFO, "{0}: {1}", name, failure);

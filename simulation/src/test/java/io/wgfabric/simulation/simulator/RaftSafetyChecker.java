@@ -47,7 +47,7 @@ final class RaftSafetyChecker {
         return leaders.size() - transfers;
     }
 
-    /** Returns whether the cluster ever had a single voter, whose clock alone then determined the time. */
+    /** Returns whether the cluster ever had only one voter. In that case, no majority could outvote a wrong clock. */
     boolean hadSingleVoter() {
         return hadSingleVoter;
     }
@@ -105,8 +105,8 @@ final class RaftSafetyChecker {
     }
 
     /**
-     * Checks that a leader changes the membership only after committing the previous change and an entry of its own
-     * term (Raft dissertation, section 4.1 and its 2015 correction).
+     * Checks that a leader does not start a membership change too early. It must first commit the previous change and
+     * an entry of its own term (Raft dissertation, section 4.1 and its 2015 correction).
      */
     void checkMembershipChange(String leader, RaftEntry change, long previousConfigIndex, boolean established) {
         if (!established) {
@@ -119,7 +119,7 @@ final class RaftSafetyChecker {
         }
     }
 
-    /** Checks that a committed entry is on the disks of a majority of the active configuration. */
+    /** Checks that a majority of the current voters have a committed entry on disk. */
     void checkCommit(String leader, RaftEntry entry, long term, VoterConfiguration configuration, Set<String> holders) {
         long count = configuration.voters().stream().filter(holders::contains).count();
         if (2 * count <= configuration.voters().size()) {
@@ -134,7 +134,7 @@ final class RaftSafetyChecker {
         return lastConfigIndex;
     }
 
-    /** Checks that a member commits only entries that a leader has already committed, with the same terms. */
+    /** Checks that a member commits only entries that a leader has already committed. The terms must match too. */
     void checkCommitIndex(String member, RaftCore core, long from) {
         check(
                 core.commitIndex() <= commitIndex(),

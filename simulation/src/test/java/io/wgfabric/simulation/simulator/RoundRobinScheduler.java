@@ -2,9 +2,12 @@ package io.wgfabric.simulation.simulator;
 
 import java.util.SplittableRandom;
 
-/** Runs every live member's threads once per round, after delivering its messages. Partitions stay in effect. */
+/**
+ * Runs the simulated Raft members in round-robin order. In its turn, a running member receives its messages and then
+ * runs its threads. Partitions stay in effect.
+ */
 record RoundRobinScheduler(SimulatedCluster cluster, SplittableRandom random) {
-    /** The simulated duration of a round. A message arrives in the round in which it was sent or in the next. */
+    /** The simulated time per scheduling round. A message arrives in the round in which it was sent or in the next. */
     static final int ROUND_MILLIS = 7;
 
     void runRound() {

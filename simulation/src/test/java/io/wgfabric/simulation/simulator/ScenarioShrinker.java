@@ -10,7 +10,10 @@ import java.util.List;
 public final class ScenarioShrinker {
     private ScenarioShrinker() {}
 
-    /** Returns the shortest failing scenario found in {@code maxAttempts} runs, which may be the original. */
+    /**
+     * Shrinks a failing scenario to fewer steps. Returns the shortest failing one found in {@code maxAttempts} runs,
+     * which may be the original.
+     */
     public static SimulationScenario shrink(SimulationScenario failing, int maxAttempts) {
         SimulationResult initial = Simulator.run(failing);
         if (initial.violation() == null) {

@@ -130,7 +130,10 @@ final class SimulatedAgent {
         quarantined = !removed;
     }
 
-    /** Returns whether the agent has the latest network configuration, or knows that its node is quarantined. */
+    /**
+     * Returns whether the agent has the latest network configuration. A quarantined agent only needs to know that it is
+     * quarantined.
+     */
     boolean isUpToDate(Netmap latest) {
         Netmap active = current;
         return latest.member(node).isEmpty() ? quarantined : active != null && active.contentEquals(latest);

@@ -42,7 +42,7 @@ final class SimulatedClients {
         return changes;
     }
 
-    /** Submits a command from within a member's process, and runs the callback once the client learns of the commit. */
+    /** Submits a client command on the given Raft member. Runs the callback once the client learns of the commit. */
     void submit(
             SimulatedRaftMember member, SimulatedProcess process, SplittableRandom random, Runnable onAcknowledged) {
         if (cluster.profile.fullStack()) {

@@ -96,7 +96,10 @@ final class SimulatedCluster {
         clients.onCrash(member.id());
     }
 
-    /** Returns the members that have ever stored a log entry, including those that are down or lost their disk. */
+    /**
+     * Returns the Raft members that have ever stored the given log entry. This includes members that are down or have
+     * lost their disk.
+     */
     Set<String> holders(long index, long term) {
         Set<String> holders = new TreeSet<>();
         for (SimulatedRaftMember member : members.values()) {
@@ -111,7 +114,7 @@ final class SimulatedCluster {
         return Objects.requireNonNull(members.get("m" + actionRandom.nextInt(members.size())));
     }
 
-    /** Returns a random running member, or null if a few attempts find none. */
+    /** Returns a random running member. Null if a few random picks all hit stopped members. */
     @Nullable SimulatedRaftMember randomLiveMember(SplittableRandom actionRandom) {
         SimulatedRaftMember member = randomMember(actionRandom);
         for (int i = 0; i < 3 && !member.isUp(); i++) {
@@ -138,7 +141,10 @@ final class SimulatedCluster {
         return process == null ? 0 : process.core.term();
     }
 
-    /** Runs each of a member's threads once, randomly skipping the apply and snapshot threads so that they lag. */
+    /**
+     * Runs one step of each thread of a Raft member. The apply and snapshot threads are skipped at random so that they
+     * lag.
+     */
     void step(SimulatedRaftMember member, int crashPoint, SplittableRandom actionRandom) {
         member.run(crashPoint, actionRandom, process -> {
             process.step();
@@ -169,7 +175,10 @@ final class SimulatedCluster {
         }
     }
 
-    /** Destroys a member's disk and adds a member with a new ID, provided that the others still form a quorum. */
+    /**
+     * Replaces a member with one that has a new ID. Destroys the old member's disk. Does nothing unless the others
+     * still form a quorum.
+     */
     void replace(SimulatedRaftMember victim, SplittableRandom actionRandom) {
         if (members.size() >= MAX_MEMBERS || !canLose(victim)) {
             return;
@@ -180,7 +189,7 @@ final class SimulatedCluster {
         notifyConnectivity();
     }
 
-    /** Erases a member's disk but keeps its ID, provided that the other intact members still form a quorum. */
+    /** Erases a member's disk but keeps its ID. Does nothing unless the other intact members form a quorum. */
     void wipe(SimulatedRaftMember victim, SplittableRandom actionRandom) {
         if (canLose(victim)) {
             trace.add("wipe " + victim.id());
@@ -192,7 +201,10 @@ final class SimulatedCluster {
         return !victim.isLost() && isQuorum(id -> !id.equals(victim.id()) && isIntact(id));
     }
 
-    /** Returns whether the selected members form a Raft quorum in every current or pending voter configuration. */
+    /**
+     * Returns whether the selected members form a Raft quorum. They must do so in every current or pending voter
+     * configuration.
+     */
     boolean isQuorum(Predicate<String> included) {
         for (SimulatedRaftMember member : members.values()) {
             VoterConfiguration voters = member.durable().configuration();

@@ -20,7 +20,7 @@ import java.util.TreeMap;
 final class SimulatedDisk implements RaftDisk {
     private static final int PAGE_BYTES = 64;
 
-    /** A file's cached contents, its contents on stable storage, and the dirty range. */
+    /** The state of one simulated file. Holds the cached contents, the durable contents and the dirty range. */
     private static final class Inode {
         byte[] cached = new byte[256];
         int size;
@@ -92,7 +92,7 @@ final class SimulatedDisk implements RaftDisk {
         }
     }
 
-    /** An unsynced directory change that adds a name, removes a name, or both. */
+    /** A directory change that is not yet synced to disk. It creates, deletes or renames a file. */
     private record DirectoryChange(String removedName, String addedName, Inode file) {}
 
     private final String name;

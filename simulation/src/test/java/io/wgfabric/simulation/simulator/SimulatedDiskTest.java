@@ -16,7 +16,10 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the simulated disk loses data like a real one, and that the write-ahead log tolerates this. */
+/**
+ * Tests data loss on the simulated disk. The disk must lose data like a real one, and the write-ahead log must tolerate
+ * that.
+ */
 class SimulatedDiskTest {
     private static final String FILE = "file";
 
@@ -59,7 +62,10 @@ class SimulatedDiskTest {
         assertEquals(0, disk.size(FILE));
     }
 
-    /** After a failed fsync, the restarted member reads cached data that is not yet on disk and must write it again. */
+    /**
+     * Tests that reopening the log persists an entry whose fsync failed. The restarted member reads the entry from the
+     * cache and must write it to disk again.
+     */
     @Test
     void reopeningLogPersistsEntryWhoseSyncFailed() throws IOException {
         WriteAheadLog wal = open();

@@ -57,7 +57,10 @@ final class SimulatedNetwork {
         return inbox == null ? 0 : inbox.size();
     }
 
-    /** Takes the oldest or a random message from a member's inbox. With {@code duplicate}, a copy stays there. */
+    /**
+     * Takes one message from a member's inbox. It is the oldest, or a random one with {@code reorder}. With {@code
+     * duplicate}, a copy stays in the inbox.
+     */
     @Nullable InFlightMessage poll(String to, Set<String> senders, SplittableRandom random, boolean reorder, boolean duplicate) {
         List<InFlightMessage> inbox = inboxes.get(to);
         if (inbox == null || inbox.isEmpty()) {

@@ -49,7 +49,7 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
     private long checkedTerm;
     private @Nullable VoterConfiguration checkedConfiguration;
     private boolean wasLeader;
-    /** Whether the member became leader in this step and the Raft safety checker has not been notified yet. */
+    /** Whether the member became leader in this step. Reset when the Raft safety checker is notified. */
     private boolean justElected;
 
     private RaftProposalTracker.@Nullable Leadership leadership;
@@ -207,7 +207,7 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
         }
     }
 
-    /** Marks the pending Raft log writes as durable, because the member is about to acknowledge them to others. */
+    /** Marks the pending Raft log writes as durable. The member is about to acknowledge them to others. */
     private void recordDurable(RaftEffects effects) {
         if (sentCount < Integer.MAX_VALUE) {
             sentCount = Integer.MAX_VALUE;
@@ -217,7 +217,7 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
         }
     }
 
-    /** Checks the invariants of a step before its effects become visible to other members. */
+    /** Checks Raft's invariants after one step of this member. Runs before other members see the effects. */
     private void checkStep(RaftEffects effects) {
         RaftSafetyChecker checker = cluster.raftChecker;
         boolean isLeader = core.role() == RaftCore.Role.LEADER;

@@ -9,14 +9,17 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** A member of the simulated Raft cluster, with a disk and, while it is up, a process. */
+/** A member of the simulated Raft cluster. It always has a disk, but has a process only while running. */
 final class SimulatedRaftMember {
 
     interface ProcessTask {
         void run(SimulatedProcess process) throws IOException;
     }
 
-    /** The possible clock speeds, where 8 is real time. A slow clock keeps a deposed leader active for longer. */
+    /**
+     * The possible speeds of a simulated clock. 8 is normal speed and 4 is half speed. A slow clock keeps a deposed
+     * leader active for longer.
+     */
     private static final int[] CLOCK_RATES = {1, 2, 4, 8, 8, 8, 8, 8};
 
     private final String id;
@@ -35,10 +38,11 @@ final class SimulatedRaftMember {
     private Duration clockSkew = Duration.ZERO;
 
     private DurabilityChecker durable = new DurabilityChecker();
-    /** The contents of this member's erased disks, which still count toward the quorum of earlier commits. */
+    /** This member's stored state before each disk wipe. Used to check that committed entries once reached a quorum. */
     private final List<DurabilityChecker> wipedDisks = new ArrayList<>();
     /**
-     * This member's identity for the one-vote-per-term check. It changes when a disk wipe erases the member's votes.
+     * The ID under which the simulator records this member's Raft votes. The simulator checks that each ID votes once
+     * per term. The ID changes when a disk wipe erases the member's votes.
      */
     private String voterId;
 
@@ -128,7 +132,7 @@ final class SimulatedRaftMember {
         return process;
     }
 
-    /** Checks that the Raft state read from disk at startup includes everything that this member has acknowledged. */
+    /** Checks that a restart lost no acknowledged Raft state. {@code restored} was read from disk. */
     void verifyRestored(PersistentRaftState restored) {
         if (wasStarted) {
             durable = durable.verifyRestored(id, restored, inFlightEffects);

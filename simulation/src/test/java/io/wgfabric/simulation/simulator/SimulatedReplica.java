@@ -8,7 +8,7 @@ interface SimulatedReplica extends ReplicatedStateMachine {
 
     long digest();
 
-    /** Returns the state of the real state machine, or an empty state if this replica does not run it. */
+    /** Returns this replica's cluster state. Empty if the replica does not run the real state machine. */
     default FabricState state() {
         return FabricState.empty();
     }

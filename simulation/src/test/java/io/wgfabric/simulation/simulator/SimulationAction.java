@@ -16,7 +16,7 @@ public record SimulationAction(Kind kind, long seed) {
         CHANGE,
         SNAPSHOT,
         TRANSFER,
-        /** Kills a process, possibly with a power failure. */
+        /** Kills a Raft member's process. The crash may also simulate a power failure. */
         CRASH,
         START,
         /** Partitions the network in one or both directions. */
@@ -29,9 +29,9 @@ public record SimulationAction(Kind kind, long seed) {
         WIPE,
         /** Skews a member's wall clock by seconds to decades, or corrects it. */
         CLOCK,
-        /** Holds a partition that leaves a majority connected, and checks that the majority makes progress. */
+        /** Checks that a connected majority makes progress during a lasting network partition. */
         ENDURE,
-        /** Forces an election while only a subset of the members exchanges messages. */
+        /** Forces a Raft election among a subset of the members. Only that subset exchanges messages. */
         ELECT,
         /** Submits commands to an isolated leader, which may then crash. */
         LONE_LEADER,

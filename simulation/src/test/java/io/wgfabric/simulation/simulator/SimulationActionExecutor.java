@@ -149,7 +149,7 @@ final class SimulationActionExecutor {
         }
     }
 
-    /** Cuts a random group of members off from the rest, or blocks one direction of a single link. */
+    /** Creates a random network partition. It cuts off a group of members or blocks one direction of a single link. */
     private void partition(SplittableRandom random) {
         if (random.nextInt(3) == 0) {
             String from = cluster.randomMember(random).id();
@@ -189,7 +189,7 @@ final class SimulationActionExecutor {
         cluster.notifyConnectivity();
     }
 
-    /** Blocks random links outside a fully connected majority, and checks that this majority makes progress. */
+    /** Checks that a fully connected majority makes progress during a partition. Other links are blocked at random. */
     private void checkLivenessUnderPartition(SplittableRandom random) {
         List<String> candidates = new ArrayList<>(cluster.ids());
         candidates.removeIf(id -> !cluster.isIntact(id));
@@ -224,7 +224,7 @@ final class SimulationActionExecutor {
         new LivenessChecker(cluster, connected, random).check(random.nextInt(4) == 0);
     }
 
-    /** Skews the wall clock of the first member only, so that a majority of three or more voters stays correct. */
+    /** Skews the wall clock of one Raft member, always the first. The other clocks stay correct, to form a majority. */
     private void skewClock(SplittableRandom random) {
         SimulatedRaftMember member = cluster.members().iterator().next();
         member.setClockSkew(Duration.ZERO);
@@ -235,7 +235,10 @@ final class SimulationActionExecutor {
         }
     }
 
-    /** Makes one member campaign, then delivers messages among only some members. The election may not complete. */
+    /**
+     * Forces one Raft member to start an election. Only some members receive its messages. The election may not
+     * complete.
+     */
     private void forceElection(SplittableRandom random) {
         SimulatedRaftMember candidate = cluster.randomMember(random);
         for (int i = 0; i < 4 && !candidate.durable().configuration().contains(candidate.id()); i++) {
@@ -259,14 +262,17 @@ final class SimulationActionExecutor {
         }
     }
 
-    /** Lets the new leader commit, then reads from the old leader, which may not know that it was deposed. */
+    /**
+     * Attempts a stale read from a deposed leader. The new leader commits first; the old one may not know that it was
+     * deposed.
+     */
     private void attemptStaleRead(SimulatedRaftMember oldLeader, List<String> group, SplittableRandom random) {
         exchangeMessages(group, 16, null, random);
         oldLeader.run(0, random, process -> cluster.clients.read(oldLeader, process));
         cluster.step(oldLeader, 0, random);
     }
 
-    /** Returns the candidate plus either a random subset of the members or a minimal quorum without the leader. */
+    /** Picks the members that take part in an election. They are a random subset, or a quorum without the leader. */
     private List<String> electionGroup(
             SimulatedRaftMember candidate, @Nullable SimulatedRaftMember leader, SplittableRandom random) {
         List<String> group = new ArrayList<>(randomSubset(random));
@@ -292,7 +298,7 @@ final class SimulationActionExecutor {
         return process != null && process.core.role() == RaftCore.Role.LEADER;
     }
 
-    /** Delivers messages within a group until none remain or the candidate becomes leader. */
+    /** Delivers messages among the given members. Stops when none remain or the candidate becomes leader. */
     private void exchangeMessages(
             List<String> group, int maxDeliveries, @Nullable SimulatedRaftMember candidate, SplittableRandom random) {
         Set<String> senders = new TreeSet<>(group);
@@ -327,7 +333,10 @@ final class SimulationActionExecutor {
         return group;
     }
 
-    /** Submits commands and membership changes to a leader that reaches few followers, then possibly crashes it. */
+    /**
+     * Submits requests to a leader that is cut off from most followers. They are commands and membership changes. The
+     * leader may then be crashed.
+     */
     private void proposeInIsolation(SimulatedRaftMember leader, List<String> group, SplittableRandom random) {
         leader.run(0, random, process -> {
             for (int i = random.nextInt(3); i > 0; i--) {

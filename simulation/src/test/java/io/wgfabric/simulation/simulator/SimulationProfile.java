@@ -33,7 +33,9 @@ public record SimulationProfile(
         int lossOneIn,
         int reorderOneIn) {
 
-    /** Returns a profile in which all members start as voters and faults occur only if a test injects them. */
+    /**
+     * Returns a simulation profile without random faults. All members start as voters. Tests can still inject faults.
+     */
     static SimulationProfile faultFree(int members) {
         RaftSettings settings = new RaftSettings(100, 3, 20, 16, 4_000, 3, 2_000, 1 << 20);
         SnapshotPolicy snapshots = new SnapshotPolicy(1_000, 1 << 20, 0);

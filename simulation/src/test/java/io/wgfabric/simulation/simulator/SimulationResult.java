@@ -2,7 +2,7 @@ package io.wgfabric.simulation.simulator;
 
 import org.jspecify.annotations.Nullable;
 
-/** The counters and trace hash of one simulation run, and the invariant violation that ended it, if any. */
+/** The result of one simulation run. {@code violation} is the invariant violation that ended it, if any. */
 public record SimulationResult(
         long seed,
         int steps,

@@ -8,7 +8,10 @@ import java.util.SplittableRandom;
 /** The complete input of a simulation run, generated from one seed before the run starts. */
 public record SimulationScenario(long seed, SimulationProfile profile, List<SimulationAction> actions) {
 
-    /** One seed in this many runs the real state machine and agents. The others test Raft alone. */
+    /**
+     * The divisor that selects the seeds for full-stack simulation. Seeds divisible by it run the real state machine
+     * and agents. The others test Raft alone.
+     */
     public static final int FULL_STACK_ONE_IN = 10;
 
     public static final int DEFAULT_ACTION_COUNT = 500;

@@ -16,7 +16,7 @@ public final class SimulatorMain {
             + " N] [--shrink] | --seed S [--actions N] [--shrink]";
     private static final int PROGRESS_SECONDS = 10;
     private static final int SHRINK_ATTEMPTS = 3_000;
-    /** The number of violations after which the run stops, because further ones would be repeats. */
+    /** The number of invariant violations that stops the run. Further violations would be repeats. */
     private static final int MAX_VIOLATIONS = 20;
 
     private static final int MAX_ACTIONS = 1_000_000;

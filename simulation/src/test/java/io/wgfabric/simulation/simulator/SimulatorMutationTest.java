@@ -130,8 +130,8 @@ class SimulatorMutationTest {
                 raftMutant(
                         "follower installs a snapshot at or below its commit index",
                         RAFT + "FollowerRole.java",
-                        "if (request.meta().index() <= core.commitIndex) {",
-                        "if (request.meta().index() < 0) {",
+                        "if (meta.index() <= core.commitIndex) {",
+                        "if (meta.index() < 0) {",
                         400),
                 raftMutant(
                         "vote is granted to a candidate with a shorter log",

@@ -71,7 +71,10 @@ record SourceMutation(String name, String file, String snippet, String replaceme
         return name;
     }
 
-    /** Loads project classes itself, preferring the mutated ones, and delegates all other classes to its parent. */
+    /**
+     * A class loader for mutation testing. It loads project classes itself, preferring mutated ones, and delegates all
+     * other classes to its parent.
+     */
     private static final class MutantClassLoader extends ClassLoader {
         private final Path outputDirectory;
 

@@ -43,7 +43,7 @@ final class StateMachineInvariantChecker {
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
     private record EncodedOutcome(Outcome outcome, byte[] encoded) {}
 
-    /** Tokens and quarantines that last at least this long must not expire in a run, which simulates only seconds. */
+    /** A token or quarantine lifetime that is longer than any simulation. A run simulates only seconds. */
     private static final Duration LONG_TTL = Duration.ofHours(1);
 
     private final InstantSource trueTime;
@@ -74,7 +74,7 @@ final class StateMachineInvariantChecker {
         return outcomes.get(new RequestKey(actor.kind(), actor.id(), request));
     }
 
-    /** Checks that every member gets the same result for a log entry, and returns that result in encoded form. */
+    /** Checks that every member gets the same result for a log entry. Returns the encoded result. */
     byte[] checkApplied(
             long index, CommandEnvelope envelope, FabricState before, FabricStateMachine.ApplyResult result) {
         EncodedOutcome expected = outcomeByIndex.get(index);
@@ -127,7 +127,10 @@ final class StateMachineInvariantChecker {
         }
     }
 
-    /** Checks that one skewed clock cannot advance the replicated time or expire a token or quarantine early. */
+    /**
+     * Checks that the cluster tolerates one manager with a wrong clock. That clock must not move the cluster's time
+     * forward or cause an early expiry.
+     */
     private void checkTime(Command command, FabricStateMachine.ApplyResult result) {
         if (hadSingleVoter.getAsBoolean()) {
             return;
@@ -165,7 +168,7 @@ final class StateMachineInvariantChecker {
         }
     }
 
-    /** Checks a token's use limit against a count that is independent of the state machine. */
+    /** Counts the joins per token, and fails if a token admits more nodes than its use limit. */
     private void checkTokenUses(InternalCommand.JoinNode join, FabricState after) {
         TokenId id = join.token();
         if (id == null) {

@@ -41,7 +41,7 @@ final class StateMachineReplica implements SimulatedReplica {
         workload.checker.checkRestored(member, state);
     }
 
-    /** Returns a hash of the state, derived from the audit log hash chains that cover every applied command. */
+    /** Returns a hash of the state. It is derived from the audit log hash chains, which cover every applied command. */
     @Override
     public long digest() {
         return (state.audit().lastHash().hashCode() * 31L

@@ -69,7 +69,7 @@ final class StateMachineWorkload {
     }
 
     /**
-     * Returns whether commands are timestamped with the time agreed by the managers instead of the proposer's clock.
+     * Returns whether command timestamps use the time agreed by the managers. Otherwise they use the proposer's clock.
      */
     boolean usesClusterTime() {
         Cluster cluster = checker.latestState().cluster();
@@ -169,7 +169,7 @@ final class StateMachineWorkload {
         }
     }
 
-    /** Queues the in-flight requests of a crashed member for retry, because their outcome is unknown. */
+    /** Queues a crashed member's in-flight requests for retry. Their outcome is unknown. */
     void onCrash(String member) {
         List<ClientRequest> orphaned = inFlight.remove(member);
         if (orphaned != null) {

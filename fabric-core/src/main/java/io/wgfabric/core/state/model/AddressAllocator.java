@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * Allocates overlay addresses from pools and tracks their leases, holds and reservations. Immutable; each operation is
- * O(log n) in the number of addresses that are not free.
+ * Allocates overlay addresses from pools. Tracks which addresses are leased, reserved or temporarily blocked (on hold).
+ * Immutable; each operation is O(log n) in the number of addresses that are not free.
  *
  * <p>An address is leased, on hold, reserved or free. These states are exclusive, except that a reserved address can
  * also be leased or on hold. Free addresses are allocated first, in pool order, and only then those whose hold has
@@ -45,8 +45,9 @@ public record AddressAllocator(
         FreeAddressRanges free) {
 
     /**
-     * A prefix and its allocatable range, which excludes the network address and the IPv4 broadcast address (RFC 4291
-     * section 2.6.1, RFC 919 section 7). Nothing is excluded from a /31, /32, /127 or /128 (RFC 3021, RFC 6164).
+     * A prefix from which IP addresses are allocated. The allocatable range excludes the network address and the IPv4
+     * broadcast address (RFC 4291 section 2.6.1, RFC 919 section 7). Nothing is excluded from a /31, /32, /127 or /128
+     * (RFC 3021, RFC 6164).
      */
     public record AddressPool(Prefix prefix, Address first, Address last) {
         public static AddressPool of(Prefix prefix) {
@@ -67,12 +68,15 @@ public record AddressAllocator(
         }
     }
 
-    /** A temporary block on allocating an IP address: for a join token or, without one, after a node's removal. */
+    /**
+     * A temporary block on allocating an IP address. The address is reserved for {@code token}. If the token is null,
+     * the address belonged to a removed node.
+     */
     public record AddressHold(Instant until, @Nullable TokenId token) {}
 
-    /** The sort key of a temporarily blocked IP address: address family, then the time when the block expires. */
+    /** The sort key for temporarily blocked IP addresses. It orders by address family, then by expiry time. */
     public record HoldExpiry(Instant until, Address address) implements Comparable<HoldExpiry> {
-        /** Returns a key that sorts before every hold of the given address family. */
+        /** Returns a value that sorts before all other entries of the given address family. */
         static HoldExpiry first(boolean v4) {
             return new HoldExpiry(Instant.MIN, Address.of(new byte[v4 ? 4 : 16]));
         }
@@ -88,7 +92,7 @@ public record AddressAllocator(
         }
     }
 
-    /** The index key of an address reservation: a node name has at most one per address family. */
+    /** The lookup key of an address reservation. A node name has at most one reservation per address family. */
     public record ReservationKey(NodeName name, boolean v4) implements Comparable<ReservationKey> {
         @Override
         public int compareTo(ReservationKey other) {
@@ -185,7 +189,10 @@ public record AddressAllocator(
         return first == null || first.until().isAfter(now) ? null : first.address();
     }
 
-    /** Returns the temporarily blocked IPv4 or IPv6 address that becomes available first, if there is one. */
+    /**
+     * Returns the temporarily blocked address that will be freed next. Considers only the given IP family. Null if
+     * there is none.
+     */
     public @Nullable HoldExpiry earliestExpiry(boolean v4) {
         HoldExpiry first = expiryQueue.ceilingKey(HoldExpiry.first(v4));
         return first == null || first.address().isV4() != v4 ? null : first;
@@ -232,7 +239,7 @@ public record AddressAllocator(
                         "address %s is reserved for token %s until %s; choose another",
                         address, hold.token(), hold.until())
                 : TemplatedMessage.of(
-                        "address %s was recently released and is in cool-down until %s; choose another",
+                        "address %s was recently released and cannot be reused until %s; choose another",
                         address, hold.until());
     }
 
@@ -251,7 +258,7 @@ public record AddressAllocator(
         return hold == null ? null : hold.token();
     }
 
-    /** Returns the unexpired block on allocating an IP address, if there is one. */
+    /** Returns the temporary reservation of an IP address. Null if there is none or it has expired. */
     public @Nullable AddressHold activeHold(Address address, Instant now) {
         AddressHold hold = holds.get(address);
         return hold == null || !hold.until().isAfter(now) ? null : hold;
@@ -315,7 +322,10 @@ public record AddressAllocator(
         return with(leases.minus(address), holds.plus(address, new AddressHold(until, null)), queue, free);
     }
 
-    /** Sets a join token's fixed IP address aside until the token expires. The address must be available. */
+    /**
+     * Reserves an IP address for a join token. The reservation lasts until the token expires. The address must be
+     * available.
+     */
     public AddressAllocator holdForToken(Address address, TokenId token, Instant until) {
         if (reserved.containsKey(address)) {
             return this;
@@ -324,7 +334,7 @@ public record AddressAllocator(
         return with(leases, holds.plus(address, new AddressHold(until, token)), queue, free.minus(address));
     }
 
-    /** Frees the address held for a token that is no longer usable. */
+    /** Frees the IP address that was reserved for a join token. Call it once the token is no longer usable. */
     public AddressAllocator endTokenHold(Address address, TokenId token) {
         AddressHold hold = holds.get(address);
         return hold != null && token.equals(hold.token()) ? endCoolDown(address) : this;
@@ -359,7 +369,7 @@ public record AddressAllocator(
                 hold != null || leases.containsKey(address) ? free : free.plus(address, poolOf(address)));
     }
 
-    /** Frees an unreserved IP address that was temporarily blocked. */
+    /** Makes a released IP address available again. Called for an unreserved address once its reuse delay has ended. */
     public AddressAllocator endCoolDown(Address address) {
         return with(leases, holds.minus(address), queueWithout(address), free.plus(address, poolOf(address)));
     }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.pcollections.TreePMap;
 
-/** The most recent entries of the audit log by number, each linked to its predecessor by a hash. Immutable. */
+/** A hash chain of the most recent audit log entries. They are keyed by entry number. Immutable. */
 public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, Bytes lastHash) {
 
     /** The hash that precedes the first entry. */
@@ -19,7 +19,9 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
         return new AuditLogHashChain(TreePMap.empty(), 0, INITIAL_HASH);
     }
 
-    /** Appends an audit entry, assigning its number and hash, and evicts the oldest one beyond {@code limit}. */
+    /**
+     * Appends an entry to the audit log. Assigns its number and hash, and evicts the oldest entry beyond {@code limit}.
+     */
     public AuditLogHashChain append(int limit, AuditEntry next) {
         long number = count + 1;
         Bytes hash = hash(lastHash, number, next);
@@ -62,7 +64,10 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
         return number == count && lastHash.equals(previousHash == null ? lastHash : previousHash);
     }
 
-    /** Returns the SHA-256 of the previous hash and an entry's fields, which are length-prefixed to be unambiguous. */
+    /**
+     * Computes the chained SHA-256 hash of an audit log entry. It covers the previous hash and the entry's fields,
+     * which are length-prefixed to be unambiguous.
+     */
     private static Bytes hash(Bytes previousHash, long number, AuditEntry entry) {
         List<String> fields = new ArrayList<>(List.of(
                 Long.toString(number),

@@ -28,10 +28,16 @@ public record CommandEnvelope(
     /** The placeholder timestamp for a command whose time is unknown. It never advances the state's time. */
     public static final Instant UNKNOWN_TIME = Instant.EPOCH;
 
-    /** The latest valid command timestamp and token start time. A clock beyond it is assumed to be wrong. */
+    /**
+     * The latest valid timestamp of a command. It also limits a token's start time. A clock beyond it is assumed to be
+     * wrong.
+     */
     public static final Instant MAX_TIME = Instant.parse("2200-01-01T00:00:00Z");
 
-    /** The maximum cluster uptime, which a wrong clock may have started as late as {@link #MAX_TIME}. */
+    /**
+     * The latest valid reading of the clock that measures cluster uptime. It exceeds {@link #MAX_TIME}, the latest time
+     * at which that clock can start.
+     */
     private static final Instant MAX_UPTIME = Instant.parse("2400-01-01T00:00:00Z");
 
     public CommandEnvelope {
@@ -47,12 +53,15 @@ public record CommandEnvelope(
         }
     }
 
-    /** Creates a command envelope in the oldest format (below feature level 3), without the cluster uptime. */
+    /**
+     * Creates a command envelope in the oldest Raft log format. That format predates feature level 3 and has no uptime
+     * field.
+     */
     public CommandEnvelope(Instant time, Actor actor, RequestId request, Command command) {
         this(time, actor, request, command, null);
     }
 
-    /** Creates an envelope with the cluster uptime, the format used at feature level 3. */
+    /** Creates a command envelope without the proposing manager's ID. This is the format of feature level 3. */
     public CommandEnvelope(Instant time, Actor actor, RequestId request, Command command, @Nullable Instant running) {
         this(time, actor, request, command, running, null);
     }

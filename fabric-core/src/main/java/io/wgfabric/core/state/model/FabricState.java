@@ -42,14 +42,17 @@ public record FabricState(
         AuditLogHashChain audit,
         AuditLogHashChain routineAudit) {
 
-    /** The cluster's encrypted private keys and public keys by name, and the versions of all rotated keys. */
+    /** The cluster's cryptographic keys. Holds encrypted private keys, public keys and their rotation state. */
     public record Keyring(
             TreePMap<String, Bytes> secrets,
             TreePMap<String, Bytes> publicKeys,
             SealingKeyState sealing,
             TreePMap<SigningKeyType, SigningKeyGenerations> signing) {}
 
-    /** The removed managers, which are never readmitted, and the recently removed nodes, which are kept for display. */
+    /**
+     * The history of nodes removed from the cluster. Removed managers are never readmitted. Recently removed nodes are
+     * kept for display.
+     */
     public record RemovalHistory(TreePMap<NodeId, Revision> managers, TombstoneTable nodes) {}
 
     public static FabricState empty() {
@@ -74,8 +77,8 @@ public record FabricState(
     }
 
     /**
-     * Returns the cluster uptime: monotonic time during which at least one manager was running. It starts from the
-     * state's time when the cluster reached feature level 3, so only differences are meaningful.
+     * Returns the cluster uptime. This monotonic clock advances while at least one manager is running. It starts from
+     * the state's time when the cluster reached feature level 3, so only differences are meaningful.
      */
     public Instant uptime() {
         return requests.uptime() == null ? time : requests.uptime();

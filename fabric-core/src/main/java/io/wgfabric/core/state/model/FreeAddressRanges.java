@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * The set of free addresses, stored as maximal ranges (first address to last) within each pool. A new pool of any size
- * is one range, and allocating from the middle of a range splits it, so the next free address is found in O(log n).
- * Equal sets have equal representations. Immutable.
+ * The set of unallocated IP addresses. It is stored as maximal ranges (first address to last) within each pool. A new
+ * pool of any size is one range, and allocating from the middle of a range splits it, so the next free address is found
+ * in O(log n). Equal sets have equal representations. Immutable.
  */
 public record FreeAddressRanges(TreePMap<Address, Address> ranges) {
 
@@ -35,7 +35,7 @@ public record FreeAddressRanges(TreePMap<Address, Address> ranges) {
         return first == null || first.compareTo(pool.last()) > 0 ? null : first;
     }
 
-    /** Returns the set without the given address, or this set if the address is not free. */
+    /** Returns the free addresses minus the given one. Returns this instance if the address is not free. */
     FreeAddressRanges minus(Address address) {
         Map.Entry<Address, Address> range = rangeOf(address);
         if (range == null) {
@@ -51,7 +51,10 @@ public record FreeAddressRanges(TreePMap<Address, Address> ranges) {
         return new FreeAddressRanges(remaining);
     }
 
-    /** Adds an IP address that is not yet free, merging adjacent ranges of the same pool. */
+    /**
+     * Returns a copy with one more free IP address. The address must not be free yet. Adjacent ranges of the same pool
+     * are merged.
+     */
     FreeAddressRanges plus(Address address, AddressAllocator.AddressPool pool) {
         TreePMap<Address, Address> merged = ranges;
         Address first = address;

@@ -27,7 +27,7 @@ public record IdempotencyTable(
         TreePMap<Long, RequestKey> order,
         @Nullable Instant uptime) {
 
-    /** A request ID together with its submitter, so that one caller cannot use up another's request IDs. */
+    /** A request ID qualified by the caller's identity. One caller thus cannot use up another's IDs. */
     public record RequestKey(Actor.Kind kind, String actor, RequestId request) implements Comparable<RequestKey> {
         public static RequestKey of(CommandEnvelope envelope) {
             return new RequestKey(envelope.actor().kind(), envelope.actor().id(), envelope.request());
@@ -41,7 +41,10 @@ public record IdempotencyTable(
         }
     }
 
-    /** A command's result, kept for retries, with a hash of its actor and command and the cluster uptime back then. */
+    /**
+     * A command's result, kept to answer retries. The fingerprint hashes the actor and the command; the time is the
+     * cluster uptime.
+     */
     public record StoredOutcome(Bytes fingerprint, Outcome outcome, Instant time) {}
 
     public static IdempotencyTable empty() {
@@ -52,7 +55,10 @@ public record IdempotencyTable(
         return outcomes.get(key);
     }
 
-    /** Returns whether the table of request results is at capacity and none is old enough to evict. */
+    /**
+     * Returns whether the table is full. It is full if it is at capacity and even the oldest result is too recent to
+     * evict.
+     */
     public boolean isFull(Instant time) {
         return order.size() >= Limits.MAX_RETAINED_OUTCOMES && !isEvictable(order.firstEntry(), time);
     }

@@ -8,7 +8,10 @@ import java.util.Collection;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
-/** The cluster's nodes by ID, name and public key, and the IDs of all {@linkplain Node#isRouter routers}. Immutable. */
+/**
+ * An index of the cluster's nodes. Nodes are keyed by ID, name and public key. It also holds the IDs of all {@linkplain
+ * Node#isRouter routers}. Immutable.
+ */
 public record NodeTable(
         TreePMap<NodeId, Node> byId,
         TreePMap<NodeName, NodeId> names,

@@ -62,7 +62,10 @@ public final class AuthFilter {
 
     private static final String BEARER_PREFIX = "Bearer ";
 
-    /** Marks an OpenID Connect ID token, which starts with a Base64-encoded JSON object (RFC 7515 section 7.1). */
+    /**
+     * The Authorization header prefix of an OpenID Connect ID token. Such a token starts with a Base64-encoded JSON
+     * object (RFC 7515 section 7.1).
+     */
     private static final String ID_TOKEN_PREFIX = BEARER_PREFIX + "ey";
 
     /** Maximum size of the verified certificate cache. A miss costs one signature check. */
@@ -134,8 +137,8 @@ public final class AuthFilter {
     }
 
     /**
-     * Returns the executor on which to authenticate a request: a dedicated pool if it may block on the identity
-     * provider. An ID token counts toward the rate limit before it is verified.
+     * Returns the executor on which to authenticate a request. This is a dedicated pool if authentication may block on
+     * the identity provider. An ID token counts toward the rate limit before it is verified.
      */
     public Executor executorFor(@Nullable String authorization, @Nullable String session, String remote) {
         if (authorization != null && authorization.startsWith(ID_TOKEN_PREFIX)) {
@@ -233,12 +236,12 @@ public final class AuthFilter {
         return new ApiCaller.Member(node, view.stateVersion(), remoteAddress);
     }
 
-    /** Returns when an operator last readmitted the node, or {@link Instant#EPOCH} if that never happened. */
+    /** Returns when the node was last readmitted to the cluster by an operator. {@link Instant#EPOCH} means never. */
     private static Instant readmittedAt(Node node) {
         return node.status().since().isAfter(node.joined()) ? node.status().since() : Instant.EPOCH;
     }
 
-    /** Rejects and audits a request whose caller may not use the route. */
+    /** Checks that the caller may use a REST route. If not, it records the rejection for the audit log and throws. */
     public void authorize(Set<AccessRequirement> allowed, ApiCaller caller, @Nullable String pathNode, String route) {
         try {
             AccessRequirement.check(allowed, caller, pathNode);
@@ -253,7 +256,7 @@ public final class AuthFilter {
         rejections.record(route, Reason.NOT_ALLOWED, caller.remoteAddress());
     }
 
-    /** Rejects a write request if a non-admin operator has sent too many. */
+    /** Rejects a write request if its API credential has exceeded the rate limit; admins are exempt. */
     public void rateLimitWrite(ApiCaller caller) {
         if (caller instanceof ApiCaller.ApiUser user
                 && user.access() != Operator.AccessLevel.ADMIN
@@ -272,7 +275,7 @@ public final class AuthFilter {
         }
     }
 
-    /** Verifies the certificate chain, ignoring its validity period, and returns the node's identity. */
+    /** Returns the node identity in a certificate chain. Verifies the chain, except for its validity period. */
     private NodeIdentity verifyIdentity(X509Certificate[] chain) throws CertificateException {
         X509Certificate certificate = chain[0];
         TrustBundle trustedCas = trust.trustBundle();

@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
  * also {@code SameSite=Strict}.
  */
 public final class CsrfGuard {
-    /** The header that the web UI sends with every write request; a cross-site form or image cannot send it. */
+    /**
+     * The CSRF protection header. The web UI sends it with every write request, and a cross-site form or image cannot.
+     */
     public static final String HEADER = "Fabric-Page";
 
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD");
@@ -39,7 +41,7 @@ public final class CsrfGuard {
         return "https://" + String.valueOf(exchange.header("Host")).replaceFirst(":443$", "");
     }
 
-    /** Checks a browser's {@code Origin} header and its {@code Sec-Fetch-Site} header, which scripts cannot set. */
+    /** Returns whether the {@code Origin} and {@code Sec-Fetch-Site} headers indicate a same-origin request. */
     static boolean isSameOrigin(
             boolean read, @Nullable String header, @Nullable String site, @Nullable String origin, String ownOrigin) {
         boolean siteAllowed = site == null || site.equals("same-origin") || (read && site.equals("none"));

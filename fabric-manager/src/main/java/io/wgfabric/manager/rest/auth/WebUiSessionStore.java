@@ -42,7 +42,10 @@ public final class WebUiSessionStore {
     public interface SessionOwner {
         String id();
 
-        /** Returns the owner's current identity, or {@link ApiCaller.Anonymous} if the owner has lost access. */
+        /**
+         * Returns the session owner's current identity. Returns {@link ApiCaller.Anonymous} if the owner has lost
+         * access.
+         */
         ApiCaller toCaller(String remoteAddress);
 
         default boolean mayBlock() {
@@ -126,7 +129,7 @@ public final class WebUiSessionStore {
         return code;
     }
 
-    /** Consumes a one-time sign-in link and returns its owner, or empty if it is used, expired or unknown. */
+    /** Redeems a one-time sign-in link. Returns the link's owner, or empty if the link is used, expired or unknown. */
     public synchronized Optional<SessionOwner> redeem(String code) {
         return Optional.ofNullable(links.remove(hash(code)))
                 .filter(link -> clock.instant().isBefore(link.expiresAt()))

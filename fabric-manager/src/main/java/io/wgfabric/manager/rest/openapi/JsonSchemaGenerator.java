@@ -159,9 +159,10 @@ final class JsonSchemaGenerator {
                     required.addAll(unwrapped.withArrayProperty("required"));
                 }
             } else {
-                ObjectNode property = pageItemType != null && component.getType() == List.class
-                        ? ofGeneric(List.class, new Type[] {pageItemType}, strict)
-                        : of(component.getGenericType(), strict);
+                ObjectNode property =
+                        pageItemType != null && component.getName().equals("items")
+                                ? ofGeneric(List.class, new Type[] {pageItemType}, strict)
+                                : of(component.getGenericType(), strict);
                 properties.set(component.getName(), property);
                 if (isRequired) {
                     required.add(component.getName());

@@ -82,7 +82,7 @@ public final class OpenApiGenerator {
     /** Adds the schema of error responses (RFC 9457), listing all problem types as an enum. */
     private void addProblemSchema() {
         schemas.of(ProblemDetails.class, false);
-        ObjectNode problem = Objects.requireNonNull(schemas.components().get(PROBLEM_SCHEMA));
+        ObjectNode problem = Objects.requireNonNull(schemas.components().get(PROBLEM_SCHEMA), PROBLEM_SCHEMA);
         ArrayNode types = problem.withObjectProperty("properties")
                 .withObjectProperty("type")
                 .putArray("enum");

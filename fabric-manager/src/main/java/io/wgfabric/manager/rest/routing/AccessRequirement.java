@@ -18,25 +18,25 @@ public enum AccessRequirement {
     ANYONE,
     /** Allows any active cluster member. */
     NODE,
-    /** Allows an active node to access only its own resource, as named in the request path. */
+    /** Allows a node to access its own REST resource. The node must be active and named in the request path. */
     ITSELF,
-    /** Allows a node that awaits an operator's approval. If the path names a node, it must be the caller. */
+    /** Grants API access to a node whose join is not yet approved. If the path names a node, it must be the caller. */
     PENDING,
-    /** Allows the node named in the request path, whatever its status. */
+    /** Allows a node to remove itself from the cluster. This includes a quarantined node or one awaiting approval. */
     LEAVING,
     /**
-     * Allows the node named in the request path even with an expired certificate, unless it is quarantined. The
-     * certificate must have expired recently, or be not yet valid. This lets a node stay pending for longer than a
-     * certificate lifetime and still be approved.
+     * Allows a node to renew its own certificate. The node must be the one in the request path and must not be
+     * quarantined. The certificate may have expired recently, or be not yet valid. This lets a node stay pending for
+     * longer than a certificate lifetime and still be approved.
      */
     RENEWING,
-    /** An active manager. */
+    /** Allows only active managers. */
     MANAGER,
-    /** An operator or user with any role. */
+    /** Any caller with an operator credential or a single sign-on identity, regardless of role. */
     VIEWER,
-    /** An operator or user with write access. */
+    /** An API credential or signed-in user with write access. */
     OPERATOR,
-    /** An operator or user with full access, including to operators, keys and the access policy. */
+    /** Requires the admin role, which can also manage API credentials, keys and the access policy. */
     ADMIN,
     /** Any caller that connects from a loopback address. */
     LOOPBACK;
@@ -82,7 +82,9 @@ public enum AccessRequirement {
         }
     }
 
-    /** Rejects a caller that meets none of the requirements. {@code pathNode} is the node that the path names. */
+    /**
+     * Checks that a caller meets at least one access requirement. {@code pathNode} is the node named in the URL path.
+     */
     public static void check(Set<AccessRequirement> allowed, ApiCaller caller, @Nullable String pathNode) {
         if (allowed.stream().noneMatch(requirement -> requirement.allows(caller, pathNode))) {
             throw new ProblemDetailsException(rejection(caller));

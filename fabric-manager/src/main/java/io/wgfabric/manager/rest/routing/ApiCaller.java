@@ -28,7 +28,7 @@ public sealed interface ApiCaller {
         }
     }
 
-    /** A node that belongs to the cluster, possibly quarantined, in version {@code asOf} of the replicated state. */
+    /** A caller that is a cluster node, possibly quarantined. {@code asOf} is the state version that was checked. */
     record Member(Node node, StateVersion asOf, String remoteAddress) implements ApiCaller {
         @Override
         public String id() {
@@ -42,8 +42,8 @@ public sealed interface ApiCaller {
     }
 
     /**
-     * A caller with an authentic certificate for a node that version {@code asOf} of the state does not contain. Either
-     * the node was removed, or this manager lags behind.
+     * A caller that has an authentic certificate but is not a known cluster member. Either the node was removed, or
+     * this manager lags behind; {@code asOf} is the state version that was checked.
      */
     record RemovedMember(NodeId node, @Nullable String cause, StateVersion asOf, String remoteAddress)
             implements ApiCaller {
@@ -54,7 +54,8 @@ public sealed interface ApiCaller {
     }
 
     /**
-     * A node whose certificate is authentic but has expired recently or is not yet valid.
+     * A node whose certificate is outside its validity period. The certificate is authentic, but has expired recently
+     * or is not yet valid.
      *
      * @param reason phrased to follow "the certificate"
      */
@@ -75,7 +76,7 @@ public sealed interface ApiCaller {
         Operator.AccessLevel access();
     }
 
-    /** A user authenticated by the identity provider, whose stable ID for the user is the subject. */
+    /** A user authenticated through OpenID Connect. {@code subject} is the provider's stable user ID. */
     record OidcUser(String subject, String name, Operator.AccessLevel access, String remoteAddress) implements ApiUser {
         @Override
         public String id() {

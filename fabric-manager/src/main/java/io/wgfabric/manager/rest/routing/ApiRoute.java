@@ -23,7 +23,10 @@ public record ApiRoute(
 
     public static final String JSON = "application/json";
 
-    /** The body type and query parameters of a route, and whether an {@code Idempotency-Key} makes it safe to retry. */
+    /**
+     * Describes the request that a route accepts. If {@code usesIdempotencyKey} is set, an {@code Idempotency-Key}
+     * header makes retries safe.
+     */
     public record RequestSpec(@Nullable Class<?> body, List<QueryParam> queries, boolean usesIdempotencyKey) {}
 
     /** A query parameter. All query parameters are documented as optional. */
@@ -74,7 +77,8 @@ public record ApiRoute(
     }
 
     /**
-     * Declares that a write needs no {@code Idempotency-Key}: its body has a request ID, or repeating it is harmless.
+     * Declares that this API route needs no {@code Idempotency-Key} header. Retries are safe because the body has a
+     * request ID or because repeating the request is harmless.
      */
     public ApiRoute withoutIdempotencyKey() {
         return with(new RequestSpec(input.body, input.queries, false));
@@ -102,7 +106,9 @@ public record ApiRoute(
         return with(new ResponseSpec(200, mediaType, null, null, output.errorStatuses));
     }
 
-    /** Declares error statuses in addition to those derived from the route's inputs and allowed callers. */
+    /**
+     * Declares additional HTTP error statuses for this route. Others are derived from its inputs and allowed callers.
+     */
     public ApiRoute failsWith(Integer... statuses) {
         return with(
                 new ResponseSpec(output.status, output.mediaType, output.bodyType, output.itemType, Set.of(statuses)));

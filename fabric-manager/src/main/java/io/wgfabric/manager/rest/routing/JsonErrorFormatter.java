@@ -24,7 +24,7 @@ final class JsonErrorFormatter {
         return field + (reason == null ? " is missing or invalid" : ": " + reason);
     }
 
-    /** Returns the validation message of the value type that rejected the input, or null if there is none. */
+    /** Returns a user-facing explanation of a JSON parsing error. Null if there is none. */
     private static @Nullable String reason(JacksonException e) {
         for (Throwable cause = e.getCause(); cause != null; cause = cause.getCause()) {
             if (cause instanceof IllegalArgumentException && cause.getMessage() != null) {

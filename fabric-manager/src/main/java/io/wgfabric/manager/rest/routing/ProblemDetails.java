@@ -12,8 +12,8 @@ import static io.wgfabric.core.wire.ProblemType.UNAVAILABLE;
 import static io.wgfabric.core.wire.ProblemType.URI_TOO_LONG;
 import static io.wgfabric.manager.http.RestRequest.MAX_HEADER_BYTES;
 
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Revision;
@@ -91,7 +91,7 @@ public record ProblemDetails(
         return of(status, reason.slug(), detail, StateVersion.NONE);
     }
 
-    /** Returns an error response that names the state version on which it is based, as newer ones may exist. */
+    /** Returns an error response tagged with a cluster state version. The error is based on that version. */
     static ProblemDetails asOf(StateVersion version, int status, ProblemType type, String detail) {
         return of(status, type.slug(), detail, version);
     }
@@ -117,7 +117,7 @@ public record ProblemDetails(
         if (cause instanceof ProblemDetailsException problemException) {
             return problemException.problem();
         }
-        if (cause instanceof RejectedException rejected) {
+        if (cause instanceof CommandRejectedException rejected) {
             return of(rejected.rejection());
         }
         if (cause instanceof ReplicatedLogException logException) {
@@ -168,7 +168,7 @@ public record ProblemDetails(
         };
     }
 
-    /** Returns a copy with manager IDs replaced by their names, which the Raft log does not know. */
+    /** Returns a copy with manager IDs replaced by manager names. The Raft layer knows only the IDs. */
     public ProblemDetails withManagerNames(FabricView view) {
         String resolved = detail;
         if (status == 503) {

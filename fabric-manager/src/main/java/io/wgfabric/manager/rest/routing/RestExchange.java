@@ -9,7 +9,7 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.Page;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.routing.AsyncResponder.ReadResult;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder.ReadResult;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
-/** A routed request and the response being built for it. Used by one thread at a time. */
+/** A REST request together with its response. Used by one thread at a time. */
 public final class RestExchange {
     private static final int MAX_PAGE_SIZE = 1_000;
 
@@ -37,7 +37,10 @@ public final class RestExchange {
     private @Nullable Consumer<RestResponse.StreamOutput> stream;
     private CompletionStage<?> completion = CompletableFuture.completedFuture(null);
 
-    /** Creates an exchange. The given response headers are also sent with an error response. */
+    /**
+     * Creates the context for handling one REST request. The given response headers are also sent with an error
+     * response.
+     */
     public RestExchange(
             RestRequest request, Map<String, String> pathParams, ApiCaller caller, Map<String, String> headers) {
         this.headers = headers;
@@ -88,7 +91,7 @@ public final class RestExchange {
         return Objects.requireNonNull(pathParams.get(name), name);
     }
 
-    /** Returns the first value of a query parameter: empty if it has no value, or null if it is absent. */
+    /** Returns the first value of a query parameter. Empty if the parameter has no value; null if absent. */
     public @Nullable String queryParam(String name) {
         String value = valueOf(name, request.query(), "&");
         return value == null ? null : decode(value);
@@ -125,7 +128,7 @@ public final class RestExchange {
         throw invalid("query parameter '" + name + "' must be true or false");
     }
 
-    /** Returns the page of a list selected by {@code ?limit=} and {@code ?after=}. */
+    /** Returns one page of a list. The {@code limit} and {@code after} query parameters select it. */
     public <S, T> Page<T> page(ReadResult read, Stream<S> source, Function<S, String> key, Function<S, T> row) {
         return page(MAX_PAGE_SIZE, read, source, key, row);
     }
@@ -187,7 +190,7 @@ public final class RestExchange {
         return header("Cache-Control", "no-store");
     }
 
-    /** Sets the response header that tells the client that no quorum has confirmed the data. */
+    /** Sets the response header that marks the data as possibly stale. Such data was not confirmed by a quorum. */
     public void markStale(boolean stale) {
         if (stale) {
             header("Fabric-Stale", "true");

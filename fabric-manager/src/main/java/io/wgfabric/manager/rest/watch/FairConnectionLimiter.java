@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Limits the number of open connections by evicting the oldest one of the client that has the most. Thread-safe. */
+/**
+ * Limits the number of open connections. At the limit, the client with the most connections loses its oldest one.
+ * Thread-safe.
+ */
 public final class FairConnectionLimiter<T> {
     private final int limit;
     private final int perOwnerLimit;
@@ -47,7 +50,7 @@ public final class FairConnectionLimiter<T> {
         return connection;
     }
 
-    /** Returns the owner with the most connections. Ties go to the owner that was added first. */
+    /** Returns the client with the most connections. Ties go to the client that was added first. */
     private Map.Entry<String, Set<T>> largestOwner() {
         return byOwner.entrySet().stream()
                 .max(Comparator.comparingInt(entry -> entry.getValue().size()))

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * in progress. Thread-safe.
  */
 public final class NetmapStream {
-    /** Maximum bytes per write, so that a slow client that is still reading shows progress. */
+    /** The maximum number of bytes per write. Small writes reveal whether a slow client is still reading. */
     private static final int CHUNK_BYTES = 64 << 10;
 
     private final NodeId node;
@@ -33,16 +33,16 @@ public final class NetmapStream {
 
     private @Nullable NetmapUpdate pendingUpdate;
 
-    /** The time at which the oldest netmap change still waiting to be sent was published, or null if none. */
+    /** The publication time of the oldest unsent netmap change. Null if all changes have been sent. */
     private @Nullable Long pendingSinceNanos;
 
-    /** The time at which the oldest netmap change now being sent was published, or null if none. */
+    /** The publication time of the oldest netmap change being sent. Null if none is being sent. */
     private @Nullable Long sendingSinceNanos;
 
     private volatile NetmapUpdate.WatchPosition position;
     private @Nullable ByteBuffer pendingLine;
 
-    /** The message that opens the stream if no other is pending; null once anything has been sent. */
+    /** The stream's default first message. A waiting update replaces it. Null once anything has been sent. */
     private @Nullable ByteBuffer initialLine;
 
     private @Nullable ByteBuffer current;
@@ -96,12 +96,12 @@ public final class NetmapStream {
         return caGeneration < oldestGeneration;
     }
 
-    /** Returns the netmap version that the node will have once the data being sent has arrived. */
+    /** Returns the node's expected netmap version. It includes updates that are still being sent. */
     public NetmapUpdate.WatchPosition position() {
         return position;
     }
 
-    /** Sends the node whatever part of the netmap it does not have yet. */
+    /** Sends the node the netmap changes that it has not received yet. */
     public void publish(NetmapUpdate update) {
         synchronized (this) {
             NetmapUpdate previous = lastUpdate;
@@ -122,7 +122,7 @@ public final class NetmapStream {
         writers.execute(this::writeNext);
     }
 
-    /** Discards any unsent netmap update, for a node that is not allowed to see it. */
+    /** Discards any unsent netmap update. Called when the node is no longer allowed to see it. */
     public synchronized void retract() {
         pendingUpdate = null;
         pendingSinceNanos = null;
@@ -134,8 +134,8 @@ public final class NetmapStream {
     }
 
     /**
-     * Starts the stream immediately with any pending data, or with the given line if the node is up to date. Otherwise
-     * the node would receive nothing until the next change or ping and assume that this manager is down.
+     * Sends the stream's first message. This is the pending update, or {@code line} if the node is up to date. Without
+     * it, the node would receive nothing until the next change or ping and assume that this manager is down.
      */
     public void start(byte[] line) {
         synchronized (this) {
@@ -177,7 +177,10 @@ public final class NetmapStream {
         writers.execute(this::writeNext);
     }
 
-    /** Returns whether the caller must start the write loop. The caller must hold the lock. */
+    /**
+     * Tries to become the only writer of this stream. Returns false if a write is already in progress. The caller must
+     * hold the lock and, if the result is true, start the write loop.
+     */
     private boolean tryStartWriting() {
         if (writing) {
             return false;
@@ -223,7 +226,10 @@ public final class NetmapStream {
         });
     }
 
-    /** Returns the remainder of the current line, or the next line, or null if there is nothing to write. */
+    /**
+     * Returns the next bytes to write to the stream. They are the rest of the current line, or else the next line. Null
+     * if there is nothing to write.
+     */
     private @Nullable ByteBuffer nextBuffer() {
         while (true) {
             NetmapUpdate update;

@@ -8,12 +8,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends liveness probes on an idle node's netmap stream, so that the node can send fewer heartbeats. The node's HTTP
+ * Sends liveness probes on an idle node's netmap stream. This lets the node send fewer heartbeats. The node's HTTP
  * library acknowledges probes, not its agent. Probing therefore stops unless heartbeats keep requesting it, so a node
  * whose agent hangs goes offline. Times are monotonic nanoseconds. Thread-safe.
  */
 public final class NetmapStreamKeepalive {
-    /** How long the manager keeps probing a node's stream after a heartbeat. Allows for one lost heartbeat. */
+    /**
+     * How long the manager keeps sending keepalive probes after a node's last heartbeat. Allows for one lost heartbeat.
+     */
     static final Duration LEASE =
             NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.multipliedBy(2).plus(NodePresenceTracker.HEARTBEAT_INTERVAL);
 
@@ -21,12 +23,12 @@ public final class NetmapStreamKeepalive {
 
     private final Supplier<BooleanSupplier> sendProbe;
 
-    /** The time of the node's last heartbeat, or null if that did not ask for liveness probes. */
+    /** The time of the node's last request for keepalive pings. Null if its latest heartbeat requested none. */
     private @Nullable Long requestedAt;
 
     private @Nullable Long sentAt;
 
-    /** Checks whether the last probe was acknowledged; null if no probe is outstanding. */
+    /** Tells whether the node has acknowledged the last keepalive probe. Null if none is outstanding. */
     private @Nullable BooleanSupplier pendingProbe;
 
     private @Nullable Long lastAckedSentAt;
@@ -36,7 +38,8 @@ public final class NetmapStreamKeepalive {
     }
 
     /**
-     * Records a heartbeat and returns whether the node may send fewer: it must ask, and have answered a recent probe.
+     * Records a heartbeat and returns whether the node may lower its heartbeat rate. It must have asked to, and have
+     * answered a recent liveness probe.
      */
     public synchronized boolean onHeartbeat(boolean idle, long now) {
         requestedAt = idle ? (Long) now : null;
@@ -44,8 +47,8 @@ public final class NetmapStreamKeepalive {
     }
 
     /**
-     * Passes the age of an acknowledged liveness probe to {@code onAlive}, and sends the next probe if it is due.
-     * Called by a single thread, a few times per second.
+     * Sends a liveness probe if one is due. Once the last probe is answered, passes its age to {@code onAlive}. Called
+     * by a single thread, a few times per second.
      */
     public void tick(long now, Consumer<Duration> onAlive) {
         // Send outside the lock: sending may end the stream, which acquires other locks.

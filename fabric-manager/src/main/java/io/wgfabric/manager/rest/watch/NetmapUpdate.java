@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The latest netmap, encoded once as messages that the update streams of all nodes share. Thread-safe. */
+/** The latest netmap, serialized once so that the same bytes can be streamed to every node. Thread-safe. */
 public final class NetmapUpdate {
     /**
-     * Identifies the netmap version that a node on an update stream already has.
+     * The netmap version that a subscribed node already has.
      *
      * @param version the latest state version ever sent to the node
      * @param signer the thumbprint of the key that signed the netmap of that version, or null if the node needs a full
@@ -27,11 +27,13 @@ public final class NetmapUpdate {
         public static final WatchPosition NONE = new WatchPosition(StateVersion.NONE, null);
     }
 
-    /** JSON lines for a netmap stream, which must not be modified, and the node's netmap version once they are sent. */
+    /**
+     * A serialized netmap update. {@code position} is the node's version after receiving it. Do not modify the bytes.
+     */
     @SuppressWarnings("ArrayRecordComponent")
     record EncodedUpdate(byte[] bytes, WatchPosition position) {}
 
-    /** All deltas after a revision, concatenated for a single write. */
+    /** The netmap deltas since a given revision, as one byte array. This allows a single write. */
     @SuppressWarnings("ArrayRecordComponent")
     private record ConcatenatedDeltas(Revision previous, byte[] bytes) {}
 
@@ -41,7 +43,7 @@ public final class NetmapUpdate {
     private final PublishedNetmap published;
     private volatile @Nullable EncodedUpdate full;
 
-    /** The most recently concatenated netmap deltas, cached because most streams need the same ones. */
+    /** A cache of the last concatenation of netmap deltas. Most streams need the same deltas. */
     private volatile @Nullable ConcatenatedDeltas joined;
 
     public NetmapUpdate(PublishedNetmap published) {
@@ -52,7 +54,7 @@ public final class NetmapUpdate {
         return published;
     }
 
-    /** Returns whether two updates have the same recipients: all nodes, or the same single spoke node. */
+    /** Returns whether two updates have the same recipients. An update is either for all nodes or for one spoke. */
     boolean hasSameReceiver(NetmapUpdate other) {
         return Objects.equals(receiver(), other.receiver());
     }
@@ -63,8 +65,8 @@ public final class NetmapUpdate {
     }
 
     /**
-     * Returns the deltas from a node's netmap version to this one if available, otherwise the full netmap. Returns null
-     * if the node is up to date or ahead of this manager.
+     * Encodes the netmap update that a node needs. This is the missed deltas if they are available, and otherwise the
+     * full netmap. Returns null if the node is up to date or ahead of this manager.
      */
     @Nullable EncodedUpdate encodeAfter(WatchPosition position) {
         StateVersion latest = published.stateVersion();

@@ -33,8 +33,8 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A throwaway CA that issues the P-256 certificates with which the members of each benchmarked system authenticate each
- * other. Its keys are deleted with the run's directory.
+ * A temporary CA for benchmarks. It issues the P-256 certificates with which cluster members authenticate each other.
+ * Its keys are deleted with the run's directory.
  */
 public final class BenchmarkCertificateAuthority {
     private static final char[] PASSWORD = "of a run".toCharArray();

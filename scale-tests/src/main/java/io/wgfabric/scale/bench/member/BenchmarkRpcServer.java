@@ -18,11 +18,14 @@ public final class BenchmarkRpcServer {
     static final byte OK = 4;
     static final byte ERROR = 5;
 
-    /** The replicated log member to which requests are dispatched. */
+    /** The Raft implementation that handles this server's requests. */
     public interface LogBackend {
         CompletionStage<byte[]> append(byte[] command) throws Exception;
 
-        /** Returns a status line that starts with the member's Raft role, as {@code WriteAvailabilityLog} parses it. */
+        /**
+         * Returns a status line that starts with the member's Raft role. {@code WriteProbeOutputParser} parses the
+         * line.
+         */
         String status();
 
         CompletionStage<Void> addVoter(String member);

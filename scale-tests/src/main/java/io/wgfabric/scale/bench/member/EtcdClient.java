@@ -23,7 +23,7 @@ public final class EtcdClient implements BenchmarkWriteClient {
     private final ByteSequence[] keys = new ByteSequence[KEY_COUNT];
     private final AtomicInteger nextKey = new AtomicInteger();
 
-    /** Creates a client for {@code http://HOST:PORT} that never fails over to another member. */
+    /** Creates a client for the etcd member at {@code http://HOST:PORT}. It never fails over to another member. */
     public EtcdClient(String endpoint) {
         this.endpoint = endpoint;
         this.client = Client.builder()

@@ -1,0 +1,81 @@
+package io.wgfabric.api.node;
+
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.PublicKey;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The public keys of a node's two WireGuard interfaces. The spare interface carries traffic during key rotation. An
+ * agent's two keys differ; a device has the same key in both slots.
+ *
+ * @param mainGeneration the PSK generation of the main key (see {@code PresharedKeyState}); null for no PSK
+ * @param spareGeneration the PSK generation of the spare key; null for no PSK
+ */
+public record NodePublicKeys(
+        PublicKey main,
+        PublicKey spare,
+        @Nullable Integer mainGeneration,
+        @Nullable Integer spareGeneration) {
+
+    public NodePublicKeys {
+        Objects.requireNonNull(main);
+        Objects.requireNonNull(spare);
+
+        if ((mainGeneration != null && mainGeneration < 1) || (spareGeneration != null && spareGeneration < 1)) {
+            throw new IllegalArgumentException("pre-shared key version (PSK generation) must be at least 1");
+        }
+    }
+
+    /** Creates node keys that are used without a pre-shared key (PSK). */
+    public NodePublicKeys(PublicKey main, PublicKey spare) {
+        this(main, spare, null, null);
+    }
+
+    /**
+     * Checks that an agent with the given role can use these keys.
+     *
+     * @throws IllegalArgumentException if the role is {@link Role#DEVICE} or the two keys are equal
+     */
+    public void requireValidForAgent(Role role) {
+        if (role == Role.DEVICE) {
+            throw new IllegalArgumentException(
+                    "cannot join an agent with the device role, because devices run WireGuard"
+                            + " without an agent; open the token's link or use 'fabric device add'");
+        }
+        if (main.equals(spare)) {
+            throw new IllegalArgumentException(
+                    "a node's main and spare interfaces must use different keys (WireGuard public keys)");
+        }
+    }
+
+    public PublicKey key(InterfaceSlot slot) {
+        return slot == InterfaceSlot.MAIN ? main : spare;
+    }
+
+    /** Returns the version of the secret used to derive an interface's PSKs. 0 if the interface uses no PSKs. */
+    public int generation(InterfaceSlot slot) {
+        Integer generation = slot == InterfaceSlot.MAIN ? mainGeneration : spareGeneration;
+        return generation == null ? 0 : generation;
+    }
+
+    /** Returns a copy with a new key for the given WireGuard interface. A PSK generation of 0 means no PSK. */
+    public NodePublicKeys withKey(InterfaceSlot slot, PublicKey key, int generation) {
+        Integer storedGeneration = nullIfZero(generation);
+        return slot == InterfaceSlot.MAIN
+                ? new NodePublicKeys(key, spare, storedGeneration, spareGeneration)
+                : new NodePublicKeys(main, key, mainGeneration, storedGeneration);
+    }
+
+    /**
+     * Returns a copy with the given pre-shared key (PSK) version. This is the version of the cluster's PSK secret; 0
+     * disables PSKs.
+     */
+    public NodePublicKeys withGeneration(int generation) {
+        return new NodePublicKeys(main, spare, nullIfZero(generation), nullIfZero(generation));
+    }
+
+    private static @Nullable Integer nullIfZero(int generation) {
+        return generation == 0 ? null : generation;
+    }
+}

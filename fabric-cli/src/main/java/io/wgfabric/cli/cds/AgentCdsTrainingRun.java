@@ -1,0 +1,147 @@
+package io.wgfabric.cli.cds;
+
+import io.wgfabric.agent.Agent;
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardChange;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.cli.FabricMain;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Runs an agent to build its class data sharing (CDS) archive. The agent uses a fake WireGuard backend. It has its own
+ * process so that the archive holds only what agents need. {@link CdsTrainingRun} starts its manager.
+ */
+final class AgentCdsTrainingRun {
+    /** Packages in the agent JAR whose classes are loaded only with a real WireGuard backend. */
+    private static final List<String> TUNNEL_PACKAGES = List.of(
+            "io/wgfabric/agent/backend",
+            "io/wgfabric/agent/firewall",
+            "io/wgfabric/agent/paths",
+            "io/wgfabric/agent/routing",
+            "io/wgfabric/agent/system",
+            "io/wgfabric/agent/wireguard");
+
+    /** The environment variable that holds a join token, which must be valid for two joins. */
+    static final String TOKEN_VARIABLE = "FABRIC_TOKEN";
+
+    private static final int TIMEOUT_SECONDS = 60;
+
+    private AgentCdsTrainingRun() {}
+
+    /** @param args an unused directory for the node data */
+    public static void main(String[] args) throws IOException, InterruptedException {
+        Path directory = Path.of(args[0]);
+        CdsTrainingRun.runCli("peer", "join", "--token", "none", "--data", directory.toString());
+        var unusedStatus = FabricMain.run("peer", "join", "--token", "none", "--data", directory.toString());
+        String token = Objects.requireNonNull(System.getenv(TOKEN_VARIABLE), TOKEN_VARIABLE);
+        NodeStore store = join(directory.resolve("p1"), token);
+        FakeBackend backend = new FakeBackend();
+        try (Agent agent = Agent.start(store, List.of(), backend)) {
+            // Joining a second peer sends a netmap update to the first.
+            var unused = join(directory.resolve("p2"), token);
+            if (!backend.configured.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                throw new IOException(
+                        "agent " + agent.identity().name() + " timed out waiting for a netmap with the second peer");
+            }
+        }
+        exerciseSystemApis();
+        CdsTrainingRun.loadClasses(List.of("fabric-agent"), TUNNEL_PACKAGES);
+        System.exit(0);
+    }
+
+    private static NodeStore join(Path directory, String token) throws IOException {
+        NodeStore store = new NodeStore(directory);
+        NodeName name = new NodeName(String.valueOf(directory.getFileName()));
+        int port = CdsTrainingRun.freePort();
+        var unused = JoinClient.join(
+                store, new JoinClient.JoinOptions(token, Role.PEER, name, null, port, port - 1, "127.0.0.1", null));
+        return store;
+    }
+
+    /** Exercises the APIs that a real WireGuard backend uses: subprocesses, Unix domain sockets and UDP probes. */
+    static void exerciseSystemApis() throws IOException, InterruptedException {
+        Process process = new ProcessBuilder("true").start();
+        process.getInputStream().readAllBytes();
+        process.onExit().join();
+        try (ServerSocketChannel server =
+                        ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(null);
+                SocketChannel client = SocketChannel.open(server.getLocalAddress())) {
+            client.write(ByteBuffer.allocate(1));
+            Files.delete(((UnixDomainSocketAddress) server.getLocalAddress()).getPath());
+        }
+        DatagramChannel.open().close();
+        try {
+            // Every command is replaced by 'true', so nothing changes and no routing rule is found afterwards.
+            Address address = Address.parse("192.0.2.1");
+            WireGuardBackendFactory.open("wgf0", Set.of(), List.of("true"))
+                    .applyRouting(new RouteConfig(
+                            List.of(address),
+                            List.of(address.toPrefix()),
+                            List.of(),
+                            List.of(),
+                            Set.of(),
+                            Set.of(1),
+                            Set.of(),
+                            Set.of(),
+                            false));
+        } catch (NetworkConfigException e) {
+            // Expected. The classes loaded so far are archived.
+        }
+    }
+
+    /** A fake WireGuard backend that reports no interfaces. This makes the agent reapply its full configuration. */
+    private static final class FakeBackend implements WireGuardBackend {
+        /** A latch that waits for the agent to apply two configurations. The second one adds a peer. */
+        private final CountDownLatch configured = new CountDownLatch(2);
+
+        private int maxPeers = -1;
+
+        @Override
+        public ObservedWireGuardState read() {
+            return new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent());
+        }
+
+        @Override
+        public void apply(List<WireGuardChange> changes) {
+            for (WireGuardChange change : changes) {
+                if (change instanceof WireGuardChange.SetPrivateKey key
+                        && key.peers().size() > maxPeers) {
+                    maxPeers = key.peers().size();
+                    configured.countDown();
+                }
+            }
+        }
+
+        @Override
+        public void tearDown() {
+            // Nothing to remove.
+        }
+
+        @Override
+        public String description() {
+            return "none";
+        }
+    }
+}

@@ -1,0 +1,190 @@
+package io.wgfabric.cli.doctor;
+
+import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
+import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
+import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
+
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.stream.Collectors;
+
+/** Diagnostic checks for the prerequisites of any node's host. All methods are pure functions. */
+final class HostPrerequisiteChecks {
+    /** The minimum free disk space. It fits a large cluster's Raft snapshot and log. */
+    static final long MIN_FREE_BYTES = 100L << 20;
+
+    static final long LOW_FREE_BYTES = 500L << 20;
+
+    /**
+     * The number of inotify instances that a node needs. Key rotation runs two wireguard-go processes with one each.
+     */
+    static final int REQUIRED_INOTIFY_INSTANCES = 2;
+
+    private static final Set<PosixFilePermission> NON_OWNER_PERMISSIONS =
+            EnumSet.range(PosixFilePermission.GROUP_READ, PosixFilePermission.OTHERS_EXECUTE);
+    private static final Set<PosixFilePermission> NON_OWNER_WRITE =
+            EnumSet.of(PosixFilePermission.GROUP_WRITE, PosixFilePermission.OTHERS_WRITE);
+
+    /** The first wireguard-go version with segmentation offloads. Debian's 0.0.20231211 also reports this version. */
+    private static final String FIRST_OFFLOAD_VERSION = "v0.0.20230223";
+
+    private HostPrerequisiteChecks() {}
+
+    record FileMode(Path path, boolean isDirectory, Set<PosixFilePermission> permissions) {}
+
+    static DiagnosticResult checkPrivileges(ProcessPrivileges privileges, boolean tunnel) {
+        if (!tunnel) {
+            return ok("root", "this manager runs without WireGuard, so it needs no root privileges");
+        }
+        String user = "user " + privileges.uid();
+        if (privileges.netAdmin()) {
+            return ok("root", privileges.uid() == 0 ? "running as root" : user + " can create network interfaces");
+        }
+        if (privileges.uid() == 0) {
+            String message = "root lacks CAP_NET_ADMIN and cannot create network interfaces";
+            return failed("root", message, "start the container with --cap-add NET_ADMIN");
+        }
+        return failed("root", "running as " + user + ", not root", "run this command and the node as root");
+    }
+
+    static List<DiagnosticResult> checkPrograms(WireGuardBackendFactory.HostCapabilities capabilities) {
+        List<DiagnosticResult> findings = new ArrayList<>();
+        findings.add(
+                capabilities.hasIp()
+                        ? ok("ip", "the ip command is installed")
+                        : failed("ip", "the ip command is not installed", "install the package iproute2"));
+        if (capabilities.hasWg()) {
+            findings.add(ok("wg", "the wg command is installed"));
+        } else if (capabilities.hasKernelSupport()) {
+            findings.add(failed("wg", "the wg command is not installed", "install the package wireguard-tools"));
+        } else {
+            String message = "the wg command is not installed, so the interface cannot be inspected";
+            findings.add(warning("wg", message, "install the package wireguard-tools"));
+        }
+        findings.addAll(checkWireGuard(capabilities));
+        return findings;
+    }
+
+    private static List<DiagnosticResult> checkWireGuard(WireGuardBackendFactory.HostCapabilities capabilities) {
+        if (capabilities.hasKernelSupport()) {
+            return List.of(ok("wireguard", "kernel WireGuard is available"));
+        }
+        String missing = "kernel WireGuard is unavailable and " + capabilities.implementation() + " is not installed";
+        DiagnosticResult program = capabilities.hasUserspace()
+                ? checkUserspace(capabilities)
+                : failed("wireguard", missing, "modprobe wireguard, or install the package wireguard-go");
+        DiagnosticResult device = capabilities.hasTun()
+                ? ok("tun", "/dev/net/tun exists")
+                : failed("tun", "/dev/net/tun is missing", "modprobe tun; for a container, --device /dev/net/tun");
+        return List.of(program, device);
+    }
+
+    private static DiagnosticResult checkUserspace(WireGuardBackendFactory.HostCapabilities capabilities) {
+        boolean versionKnown = capabilities.version().matches("v0\\.0\\.\\d{8}");
+        boolean old = capabilities.version().compareTo(FIRST_OFFLOAD_VERSION) < 0;
+        boolean needsOld = capabilities.hasIpv6() || capabilities.hasSecondaryAddress();
+        if (versionKnown && old && !needsOld) {
+            String message = "wireguard-go " + capabilities.version()
+                    + " is slow: newer versions have five times its throughput";
+            String remedy =
+                    "on Debian 12, enable backports, run 'apt install -t bookworm-backports wireguard-go' and reboot";
+            return warning("wireguard", message, remedy);
+        }
+        if (versionKnown && !old && needsOld) {
+            String defect = capabilities.hasIpv6()
+                    ? " drops packets to IPv6 peers when it also has IPv4 peers"
+                    : " replies from this host's primary address even when contacted at a secondary one";
+            return warning(
+                    "wireguard",
+                    "wireguard-go " + capabilities.version() + defect,
+                    "run 'modprobe wireguard', or install Debian 12's wireguard-go binary under the name "
+                            + WireGuardBackendFactory.WIREGUARD_GO_2022);
+        }
+        return ok("wireguard", "using " + capabilities.implementation() + " because kernel WireGuard is unavailable");
+    }
+
+    /**
+     * Checks the UDP receive offload (GRO) settings of a router's interface. {@code features} is the output of {@code
+     * ethtool -k}.
+     */
+    static List<DiagnosticResult> checkOffloads(String link, String features) {
+        List<String> lines = features.lines().toList();
+        boolean slow = lines.contains("rx-udp-gro-forwarding: off") || lines.contains("rx-gro-list: on");
+        return slow && lines.contains("generic-receive-offload: on")
+                ? List.of(warning(
+                        "offloads",
+                        "UDP GRO forwarding is not optimally configured on " + link + ", which reduces throughput",
+                        "run 'ethtool -K " + link + " rx-udp-gro-forwarding on rx-gro-list off' now and at every boot"))
+                : List.of();
+    }
+
+    /** Checks that enough inotify instances are available. Each {@code wireguard-go} process exits without one. */
+    static DiagnosticResult checkInotify(int available) {
+        if (available >= REQUIRED_INOTIFY_INSTANCES) {
+            return ok("limits", "enough inotify instances are available for wireguard-go");
+        }
+        String remedy = "raise the per-user limit: sysctl -w fs.inotify.max_user_instances=1024";
+        return available == 0
+                ? failed("limits", "no inotify instances are available, so wireguard-go cannot start", remedy)
+                : warning(
+                        "limits",
+                        "only one inotify instance is available, but wireguard-go needs two during a key rotation",
+                        remedy);
+    }
+
+    /**
+     * Checks that the kernel's neighbor (ARP) table is large enough for the cluster. Each limit, keyed by sysctl name,
+     * must exceed the number of nodes.
+     */
+    static List<DiagnosticResult> checkNeighborLimits(int nodes, SortedMap<String, Integer> limits) {
+        if (limits.isEmpty()) {
+            return List.of();
+        }
+        String message = nodes + " nodes in the cluster; the kernel's neighbor (ARP) table is limited to "
+                + Collections.min(limits.values());
+        String remedy = limits.entrySet().stream()
+                .filter(limit -> limit.getValue() <= nodes)
+                .map(limit -> " " + limit.getKey() + "=" + 2 * nodes)
+                .collect(Collectors.joining());
+        return List.of(remedy.isEmpty() ? ok("limits", message) : warning("limits", message, "sysctl -w" + remedy));
+    }
+
+    static DiagnosticResult checkDisk(Path directory, long freeBytes) {
+        String message = freeBytes / (1 << 20) + " MiB free in " + directory;
+        String remedy = "free up disk space or move the directory; a manager stops if it cannot write";
+        if (freeBytes < MIN_FREE_BYTES) {
+            return failed("disk", message, remedy);
+        }
+        return freeBytes < LOW_FREE_BYTES ? warning("disk", message, remedy) : ok("disk", message);
+    }
+
+    static List<DiagnosticResult> checkPermissions(List<FileMode> modes) {
+        List<DiagnosticResult> findings = new ArrayList<>();
+        for (FileMode mode : modes) {
+            Set<PosixFilePermission> exposed = EnumSet.copyOf(NON_OWNER_PERMISSIONS);
+            exposed.retainAll(mode.permissions());
+            if (exposed.isEmpty()) {
+                continue;
+            }
+            String remedy = "chmod " + (mode.isDirectory() ? "700 " : "600 ") + mode.path();
+            boolean writable = NON_OWNER_WRITE.stream().anyMatch(exposed::contains);
+            if (mode.isDirectory() && !writable) {
+                // Only a warning: the files have their own permissions, and volumes are often mounted this way.
+                findings.add(warning("rights", mode.path() + " is accessible to other users", remedy));
+            } else {
+                String access = writable ? "writable" : "readable";
+                findings.add(failed("rights", mode.path() + " is " + access + " by other users", remedy));
+            }
+        }
+        return findings.isEmpty()
+                ? List.of(ok("rights", modes.size() + " files and directories are accessible only to their owner"))
+                : findings;
+    }
+}

@@ -1,0 +1,276 @@
+package io.wgfabric.cli.doctor;
+
+import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
+import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
+import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
+
+import io.wgfabric.core.presence.ClusterClock;
+import io.wgfabric.core.wire.ClusterTimeInfo;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.manager.client.FabricClientException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Diagnostic checks of the managers' reported status. They also compare the managers with each other, and have no side
+ * effects.
+ */
+final class ManagerHealthChecks {
+    /**
+     * The clock skew between this host and a manager that triggers a warning. Such skew can make join tokens appear to
+     * expire early.
+     */
+    static final Duration CLOCK_SKEW_WARNING = Duration.ofSeconds(30);
+
+    /** The maximum tolerated clock skew. With more skew, a newly issued certificate appears not yet valid. */
+    static final Duration CLOCK_SKEW_LIMIT = Duration.ofMinutes(5);
+
+    private static final String STATE_CHECK = "state";
+    private static final int DIGEST_PREFIX_LENGTH = 12;
+
+    private ManagerHealthChecks() {}
+
+    /**
+     * The result of probing one manager.
+     *
+     * @param address the address that was queried, as {@code HOST:PORT}
+     * @param clockOffset how far its clock is ahead of the local clock, negative if behind; null if unknown
+     * @param status its response to {@code /v1/status}; null if there was none
+     * @param error why there is no status
+     */
+    record ManagerReport(
+            String address,
+            @Nullable Duration clockOffset,
+            @Nullable StatusResponse status,
+            @Nullable FabricClientException error) {
+
+        String name() {
+            return status == null ? address : status.manager().name().text();
+        }
+
+        StateVersion stateVersion() {
+            return status == null
+                    ? new StateVersion(0, 0)
+                    : new StateVersion(status.epoch(), status.revision().number());
+        }
+
+        String digest() {
+            return status == null ? "" : Objects.requireNonNullElse(status.digest(), "");
+        }
+
+        /** Returns the state version at which the manager computed its state digest. */
+        StateVersion digestVersion() {
+            return status == null || status.digestRevision() == null
+                    ? stateVersion()
+                    : new StateVersion(status.epoch(), status.digestRevision().number());
+        }
+    }
+
+    /**
+     * A version of the replicated state. Versions are ordered by epoch, which counts disaster recoveries, and then by
+     * revision.
+     */
+    record StateVersion(long epoch, long revision) implements Comparable<StateVersion> {
+        @Override
+        public int compareTo(StateVersion other) {
+            int byEpoch = Long.compare(epoch, other.epoch);
+            return byEpoch == 0 ? Long.compare(revision, other.revision) : byEpoch;
+        }
+    }
+
+    static DiagnosticResult checkReachability(ManagerReport report) {
+        FabricClientException error = report.error();
+        if (error == null) {
+            return ok("manager", report.name() + " is reachable at " + report.address());
+        }
+        if (error.isRejection()) {
+            return failed("manager", report.address() + " rejected the request", String.valueOf(error.getMessage()));
+        }
+        if (error.type().equals("untrusted") && report.clockOffset() != null) {
+            // A manager that reported its time has proved that it belongs to the cluster.
+            String message = "the certificate of " + report.address() + " is expired or not yet valid";
+            return report.clockOffset().abs().compareTo(CLOCK_SKEW_LIMIT) < 0
+                    ? failed(
+                            "manager",
+                            message + ", although that manager's clock agrees with this host's",
+                            "restart that manager to renew the certificate")
+                    : failed(
+                            "manager",
+                            message + " according to the local clock",
+                            "sync the clocks of this host and that manager with NTP");
+        }
+        if (error.type().equals("untrusted")) {
+            String remedy = "check which process is using that port (" + error.getMessage() + ")";
+            return failed("manager", "cannot verify that " + report.address() + " belongs to this cluster", remedy);
+        }
+        String remedy = "start the manager, open the port, or remove it with 'fabric node remove'";
+        return failed("manager", "no response from " + report.address(), remedy);
+    }
+
+    static DiagnosticResult checkClock(ManagerReport report) {
+        Duration clockOffset = report.clockOffset();
+        if (clockOffset == null) {
+            return warning(
+                    "clock", report.name() + " did not report its time", "compare the clocks manually with 'date'");
+        }
+        Duration skew = clockOffset.abs();
+        if (skew.compareTo(CLOCK_SKEW_WARNING) < 0) {
+            return ok("clock", "in sync with " + report.name());
+        }
+        String message = "this host's clock is " + formatSkew(skew)
+                + (clockOffset.isNegative() ? " ahead of " : " behind ") + report.name();
+        if (skew.compareTo(CLOCK_SKEW_LIMIT) < 0) {
+            String remedy = "sync both clocks with NTP; certificates will be rejected if the skew reaches 5 minutes";
+            return warning("clock", message, remedy);
+        }
+        return failed(
+                "clock",
+                message,
+                "sync both clocks with NTP; certificates are rejected at a skew of 5 minutes or more");
+    }
+
+    static List<DiagnosticResult> checkClusterTime(List<ManagerReport> reports) {
+        List<DiagnosticResult> findings = new ArrayList<>();
+        Duration clusterLead = Duration.ZERO;
+        for (ManagerReport report : reports) {
+            ClusterTimeInfo time =
+                    report.status() == null ? null : report.status().time();
+            if (time == null) {
+                continue;
+            }
+            Duration offset = Duration.ofMillis(Objects.requireNonNullElse(time.offsetMillis(), 0L));
+            if (offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
+                String direction = offset.isNegative() ? " behind" : " ahead of";
+                String message = "the clock of " + report.name() + " is " + formatSkew(offset.abs()) + direction
+                        + " the other managers";
+                findings.add(failed("clock", message, "sync that manager's clock with NTP"));
+            }
+            if (time.agreed() != null) {
+                Duration lead = Duration.between(time.agreed(), time.state());
+                clusterLead = lead.compareTo(clusterLead) > 0 ? lead : clusterLead;
+            }
+        }
+        if (clusterLead.compareTo(ClusterClock.MAX_SKEW) > 0) {
+            String message = "the cluster time is " + formatSkew(clusterLead)
+                    + " ahead of the managers' clocks, so tokens and quarantines do not expire";
+            findings.add(failed("time", message, "if the clocks are correct, run 'fabric time set'"));
+        }
+        return findings;
+    }
+
+    static List<DiagnosticResult> checkVersions(List<ManagerReport> reports) {
+        SortedMap<String, List<String>> byVersion = new TreeMap<>();
+        for (ManagerReport report : reports) {
+            if (report.status() != null) {
+                byVersion
+                        .computeIfAbsent(report.status().version(), key -> new ArrayList<>())
+                        .add(report.name());
+            }
+        }
+        if (byVersion.size() < 2) {
+            return List.of();
+        }
+        String summary = byVersion.entrySet().stream()
+                .map(group -> String.join(", ", group.getValue()) + " on " + group.getKey())
+                .collect(Collectors.joining("; "));
+        return List.of(
+                warning("version", "the managers run different versions: " + summary, "finish upgrading the managers"));
+    }
+
+    private static String formatSkew(Duration skew) {
+        long seconds = skew.toSeconds();
+        return seconds < 600 ? seconds + " s" : seconds < 36_000 ? seconds / 60 + " min" : seconds / 3_600 + " h";
+    }
+
+    static List<DiagnosticResult> checkState(List<ManagerReport> reports) {
+        List<ManagerReport> responding =
+                reports.stream().filter(report -> report.status() != null).toList();
+        if (responding.isEmpty()) {
+            return List.of();
+        }
+        List<DiagnosticResult> findings = new ArrayList<>();
+        if (responding.stream().noneMatch(report -> knowsLeader(report.status()))) {
+            String remedy = "start enough managers for a quorum and open 7800/tcp between them";
+            findings.add(failed(STATE_CHECK, "the cluster has no leader and cannot commit changes", remedy));
+        }
+        findings.addAll(checkDigests(responding));
+        return findings;
+    }
+
+    private static boolean knowsLeader(@Nullable StatusResponse status) {
+        return status != null && status.leader() != null;
+    }
+
+    private static List<DiagnosticResult> checkDigests(List<ManagerReport> responding) {
+        SortedMap<StateVersion, List<ManagerReport>> byStateVersion =
+                groupBy(ManagerReport::stateVersion, responding.stream());
+        List<DiagnosticResult> findings = new ArrayList<>();
+        SortedMap<StateVersion, List<ManagerReport>> comparable = groupBy(
+                ManagerReport::digestVersion,
+                responding.stream().filter(report -> !report.digest().isEmpty()));
+        for (Map.Entry<StateVersion, List<ManagerReport>> group : comparable.entrySet()) {
+            if (group.getValue().stream().map(ManagerReport::digest).distinct().count() > 1) {
+                String digests = group.getValue().stream()
+                        .map(report -> report.name() + " has " + abbreviate(report.digest()))
+                        .collect(Collectors.joining(", "));
+                String message =
+                        "state digests differ at revision " + group.getKey().revision() + " (" + digests + ")";
+                findings.add(failed(STATE_CHECK, message, "replace the diverged manager (see docs/RUNBOOK.md)"));
+            }
+        }
+        StateVersion newest = byStateVersion.lastKey();
+        for (Map.Entry<StateVersion, List<ManagerReport>> group :
+                byStateVersion.headMap(newest).entrySet()) {
+            String names = group.getValue().stream().map(ManagerReport::name).collect(Collectors.joining(", "));
+            String message =
+                    names + " is lagging at revision " + group.getKey().revision() + " of " + newest.revision();
+            findings.add(warning(STATE_CHECK, message, "restart the lagging manager if it does not catch up"));
+        }
+        if (findings.isEmpty()) {
+            String digest = abbreviate(responding.get(0).digest());
+            String managers = responding.size() == 1 ? "1 manager" : responding.size() + " managers";
+            findings.add(ok(STATE_CHECK, "revision " + newest.revision() + ", digest " + digest + " on " + managers));
+        }
+        return findings;
+    }
+
+    private static SortedMap<StateVersion, List<ManagerReport>> groupBy(
+            Function<ManagerReport, StateVersion> classifier, Stream<ManagerReport> reports) {
+        return reports.collect(Collectors.groupingBy(classifier, TreeMap::new, Collectors.toList()));
+    }
+
+    private static String abbreviate(String digest) {
+        return digest.length() > DIGEST_PREFIX_LENGTH ? digest.substring(0, DIGEST_PREFIX_LENGTH) : digest;
+    }
+
+    static DiagnosticResult checkNodeStatus(NodeInfo node, String startCommand) {
+        String name = node.name().text();
+        String cause = node.standing().cause();
+        return switch (node.standing().status()) {
+            case "online" ->
+                cause.startsWith(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
+                        ? failed("node", name + " " + cause.split(": ", 2)[0], cause.split(": ", 2)[1])
+                        : ok("node", name + " is online");
+            case "pending" -> warning("node", name + " is pending approval", "fabric node approve " + name);
+            case "quarantined" ->
+                failed("node", name + " is quarantined: " + cause, "once resolved, run: fabric node release " + name);
+            case "suspect" -> warning("node", name + " has missed recent heartbeats", "check the node's log");
+            default -> failed("node", "the managers receive no heartbeats from " + name, "start it: " + startCommand);
+        };
+    }
+
+    static DiagnosticResult unreachableThroughVpn(ManagerReport report, String tunnel) {
+        String message = "no response from " + report.address() + ", which is routed through the tunnel " + tunnel;
+        return failed("manager", message, "allow this traffic in that VPN, or exclude the managers' addresses from it");
+    }
+}

@@ -1,0 +1,172 @@
+package io.wgfabric.cli.doctor;
+
+import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
+import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
+import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
+
+import io.wgfabric.agent.firewall.FirewallConflictDetector;
+import io.wgfabric.core.crypto.CertificateRenewalPolicy;
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/** Diagnostic checks of the local node's certificate, ports, routing and MTU. All methods are pure functions. */
+final class NodeHealthChecks {
+    private static final String CERTIFICATE_CHECK = "certificate";
+
+    /**
+     * The divisor of a certificate's lifetime that determines when renewal is overdue. Renewal normally happens when
+     * 1/3 remains, and is overdue below 1/4.
+     */
+    private static final int OVERDUE_DIVISOR = 4;
+
+    /** WireGuard's overhead per packet over IPv4, in bytes: 20 for IPv4, 8 for UDP and 32 for WireGuard. */
+    static final int IPV4_OVERHEAD = 60;
+
+    static final int IPV6_OVERHEAD = 80;
+
+    private NodeHealthChecks() {}
+
+    enum PortOwner {
+        NONE,
+        THIS_MANAGER,
+        OTHER_PROCESS
+    }
+
+    /** The state of a WireGuard interface. {@code bound} is whether any process has bound its UDP port. */
+    record InterfaceState(String interfaceName, boolean exists, int port, boolean bound) {}
+
+    /** The underlay route that WireGuard packets take to one destination. {@code link} is the outgoing interface. */
+    record UnderlayPath(String interfaceName, int mtu, String link, int linkMtu, String destination, boolean ipv6) {
+        int maxPacketSize() {
+            return mtu + overhead();
+        }
+
+        int overhead() {
+            return ipv6 ? IPV6_OVERHEAD : IPV4_OVERHEAD;
+        }
+    }
+
+    /**
+     * The result of pinging with small and large unfragmented packets. {@code reportedMtu} is 0 if none was reported.
+     */
+    record MtuProbeResult(boolean smallReplied, boolean largeReplied, int reportedMtu) {}
+
+    /**
+     * Checks that the node's certificate is valid and not overdue for renewal.
+     *
+     * @param clockOffset the offset of the managers' clocks from the local clock; null if unknown
+     */
+    static DiagnosticResult checkCertificate(
+            Instant notBefore, Instant notAfter, Instant now, @Nullable Duration clockOffset, String startCommand) {
+        String renew = "start the node to renew it: " + startCommand;
+        if (now.isBefore(notBefore)) {
+            String message = "this node's certificate is not valid before " + notBefore;
+            if (clockOffset == null) {
+                String remedy = "compare the local clock with the managers' clocks and sync the wrong one with NTP";
+                return failed(CERTIFICATE_CHECK, message, remedy);
+            }
+            return clockOffset.abs().compareTo(ManagerHealthChecks.CLOCK_SKEW_LIMIT) < 0
+                    ? failed(
+                            CERTIFICATE_CHECK,
+                            message + " because the clock of the manager that issued it was ahead",
+                            renew)
+                    : failed(CERTIFICATE_CHECK, message, "sync this host's clock with NTP");
+        }
+        if (now.isAfter(notAfter.plus(CertificateRenewalPolicy.GRACE_PERIOD))) {
+            String message = "this node's certificate expired at " + notAfter + ", too long ago to renew automatically";
+            return failed(CERTIFICATE_CHECK, message, "an operator must readmit this node: fabric node readmit NAME");
+        }
+        if (now.isAfter(notAfter)) {
+            return failed(CERTIFICATE_CHECK, "this node's certificate expired at " + notAfter, renew);
+        }
+        Duration remaining = Duration.between(now, notAfter);
+        String message = "valid until " + notAfter;
+        boolean overdue =
+                remaining.compareTo(Duration.between(notBefore, notAfter).dividedBy(OVERDUE_DIVISOR)) < 0;
+        String remedy = "check the node's log for errors, or start the node: " + startCommand;
+        return overdue
+                ? warning(CERTIFICATE_CHECK, message + ", but renewal is overdue", remedy)
+                : ok(CERTIFICATE_CHECK, message);
+    }
+
+    static DiagnosticResult checkListener(int port, String option, PortOwner owner) {
+        return switch (owner) {
+            case THIS_MANAGER -> ok("port", port + "/tcp is open");
+            case NONE ->
+                failed("port", "nothing is listening on " + port + "/tcp", "start the manager: fabric server run");
+            case OTHER_PROCESS ->
+                failed(
+                        "port",
+                        port + "/tcp is in use, but not by this manager",
+                        "find the process (ss -ltnp) and stop it, or run: fabric server run " + option + " PORT");
+        };
+    }
+
+    static DiagnosticResult checkReplication(String address, boolean reachable) {
+        String port = "replication port " + address;
+        return reachable
+                ? ok("port", port + " is reachable")
+                : failed("port", port + " is unreachable", "start that manager or open the port");
+    }
+
+    static DiagnosticResult checkInterface(InterfaceState state, String startCommand) {
+        String port = state.port() + "/udp";
+        if (state.exists() && state.bound()) {
+            return ok("port", state.interfaceName() + " is listening on " + port);
+        }
+        if (state.bound()) {
+            String message = port + " is in use by another process and " + state.interfaceName() + " does not exist";
+            return failed("port", message, "stop that process (ss -lunp), then run: " + startCommand);
+        }
+        String problem = state.exists()
+                ? " exists, but nothing is listening on "
+                : " does not exist and nothing is listening on ";
+        return failed("port", state.interfaceName() + problem + port, "start the node: " + startCommand);
+    }
+
+    /** Reports whether traffic to other nodes goes through the WireGuard interface. If so, the error is null. */
+    static DiagnosticResult checkRouting(String interfaceName, @Nullable String routingError) {
+        String remedy = "stop the conflicting program or delete its routing rule: ip rule del pref NUMBER";
+        return routingError == null
+                ? ok("way", "traffic to other nodes is routed through " + interfaceName)
+                : failed("way", routingError, remedy);
+    }
+
+    /**
+     * Converts a firewall conflict to a diagnostic result. Blocked forwarding is a failure. Blocked inbound traffic is
+     * only a warning, because it may be intentional.
+     */
+    static DiagnosticResult firewallFinding(FirewallConflictDetector.Conflict conflict) {
+        return conflict.hook() == FirewallConflictDetector.Hook.INPUT
+                ? warning("firewall", conflict.summary(), conflict.fixCommand())
+                : failed("firewall", conflict.summary(), conflict.fixCommand());
+    }
+
+    static DiagnosticResult checkPortAvailable(String port, String option, boolean inUse) {
+        return inUse
+                ? warning("port", port + " is in use by another process", "choose another port with " + option)
+                : ok("port", port + " is available");
+    }
+
+    /** Checks that encapsulated WireGuard packets fit the MTU of the physical network path. */
+    static DiagnosticResult checkMtu(UnderlayPath path, @Nullable MtuProbeResult probe) {
+        String name = path.interfaceName();
+        if (path.maxPacketSize() > path.linkMtu()) {
+            String message = "MTU " + path.mtu() + " of " + name + " is too large to tunnel over " + path.link()
+                    + " with MTU " + path.linkMtu();
+            return failed("mtu", message, "ip link set dev " + name + " mtu " + (path.linkMtu() - IPV6_OVERHEAD));
+        }
+        if (probe != null && probe.smallReplied() && !probe.largeReplied()) {
+            String remedy = probe.reportedMtu() > 0
+                    ? "ip link set dev " + path.link() + " mtu " + probe.reportedMtu() + ", then restart the node"
+                    : "lower the MTU of " + path.link() + ", then restart the node";
+            String message = "packets of " + path.maxPacketSize() + " bytes do not reach " + path.destination()
+                    + ", but smaller ones do";
+            return failed("mtu", message, remedy);
+        }
+        String measured =
+                probe == null || !probe.smallReplied() ? "" : ", and full-size packets reach " + path.destination();
+        return ok("mtu", name + " MTU " + path.mtu() + " fits " + path.link() + " MTU " + path.linkMtu() + measured);
+    }
+}

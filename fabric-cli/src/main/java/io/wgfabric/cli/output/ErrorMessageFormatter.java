@@ -1,0 +1,28 @@
+package io.wgfabric.cli.output;
+
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+
+/** Formats exceptions as single-line messages for users. */
+public final class ErrorMessageFormatter {
+    private static final int MAX_LENGTH = 400;
+
+    private ErrorMessageFormatter() {}
+
+    public static String oneLine(Throwable thrown) {
+        Throwable cause = unwrap(thrown);
+        String message = cause.getMessage();
+        String text = message == null || message.isBlank() ? cause.getClass().getSimpleName() : message;
+        String line = text.strip().replaceAll("\\s*\\R\\s*", " ");
+        return line.length() <= MAX_LENGTH ? line : line.substring(0, MAX_LENGTH) + "…";
+    }
+
+    public static Throwable unwrap(Throwable thrown) {
+        Throwable cause = thrown;
+        while ((cause instanceof CompletionException || cause instanceof ExecutionException)
+                && cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        return cause;
+    }
+}

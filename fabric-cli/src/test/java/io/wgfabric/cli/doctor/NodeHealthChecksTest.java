@@ -1,0 +1,159 @@
+package io.wgfabric.cli.doctor;
+
+import static io.wgfabric.cli.doctor.DiagnosticAssertions.assertFailed;
+import static io.wgfabric.cli.doctor.DiagnosticAssertions.assertSeverity;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
+import io.wgfabric.cli.doctor.NodeHealthChecks.MtuProbeResult;
+import io.wgfabric.cli.doctor.NodeHealthChecks.PortOwner;
+import io.wgfabric.cli.doctor.NodeHealthChecks.UnderlayPath;
+import java.net.DatagramSocket;
+import java.net.ServerSocket;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+class NodeHealthChecksTest {
+    private static final Instant NOT_BEFORE = Instant.parse("2026-03-01T00:00:00Z");
+    private static final Instant NOT_AFTER = NOT_BEFORE.plus(Duration.ofDays(7));
+    private static final String START_COMMAND = "fabric peer run --data /d";
+
+    private static DiagnosticResult checkCertificateAtAge(Duration age) {
+        return NodeHealthChecks.checkCertificate(
+                NOT_BEFORE, NOT_AFTER, NOT_BEFORE.plus(age), Duration.ofHours(1), START_COMMAND);
+    }
+
+    private static DiagnosticResult checkInterface(boolean exists, boolean portInUse) {
+        return NodeHealthChecks.checkInterface(
+                new NodeHealthChecks.InterfaceState("wgf0", exists, 51_820, portInUse), START_COMMAND);
+    }
+
+    @Test
+    void warnsBeforeCertificateExpiresAndFailsAfter() {
+        assertSeverity(Severity.OK, checkCertificateAtAge(Duration.ofDays(5)));
+        DiagnosticResult overdue = checkCertificateAtAge(Duration.ofDays(6));
+        assertSeverity(Severity.WARNING, overdue);
+        assertEquals(
+                "valid until 2026-03-08T00:00:00Z, but renewal is overdue:"
+                        + " check the node's log for errors, or start the node: " + START_COMMAND,
+                overdue.summary());
+        assertEquals(
+                "this node's certificate expired at 2026-03-08T00:00:00Z: start the node to renew it: " + START_COMMAND,
+                assertFailed(checkCertificateAtAge(Duration.ofDays(8))));
+    }
+
+    @Test
+    void suggestsNodeRenewForLongExpiredCertificate() {
+        assertTrue(assertFailed(checkCertificateAtAge(Duration.ofDays(38))).endsWith("fabric node readmit NAME"));
+    }
+
+    @Test
+    void attributesNotYetValidCertificateToClockSkew() {
+        assertEquals(
+                "this node's certificate is not valid before 2026-03-01T00:00:00Z: sync this host's clock with NTP",
+                assertFailed(checkCertificateAtAge(Duration.ofHours(-1))));
+        Instant before = NOT_BEFORE.minusSeconds(3600);
+        assertEquals(
+                "this node's certificate is not valid before 2026-03-01T00:00:00Z because the clock of the"
+                        + " manager that issued it was ahead: start the node to renew it: " + START_COMMAND,
+                assertFailed(NodeHealthChecks.checkCertificate(
+                        NOT_BEFORE, NOT_AFTER, before, Duration.ofSeconds(1), START_COMMAND)));
+        assertEquals(
+                "this node's certificate is not valid before 2026-03-01T00:00:00Z: compare the local clock"
+                        + " with the managers' clocks and sync the wrong one with NTP",
+                assertFailed(NodeHealthChecks.checkCertificate(NOT_BEFORE, NOT_AFTER, before, null, START_COMMAND)));
+    }
+
+    @Test
+    void failsIfManagerPortIsClosedOrInUse() {
+        assertEquals(
+                "nothing is listening on 7443/tcp: start the manager: fabric server run",
+                assertFailed(NodeHealthChecks.checkListener(7443, "--port", PortOwner.NONE)));
+        assertEquals(
+                "7443/tcp is in use, but not by this manager: find the process (ss"
+                        + " -ltnp) and stop it, or run: fabric server run --port PORT",
+                assertFailed(NodeHealthChecks.checkListener(7443, "--port", PortOwner.OTHER_PROCESS)));
+        assertSeverity(Severity.OK, NodeHealthChecks.checkListener(7443, "--port", PortOwner.THIS_MANAGER));
+        assertEquals(
+                "replication port m2:7800 is unreachable: start that manager or open the port",
+                assertFailed(NodeHealthChecks.checkReplication("m2:7800", false)));
+    }
+
+    @Test
+    void failsIfWireGuardPortIsUnboundOrInUse() {
+        assertEquals(
+                "wgf0 does not exist and nothing is listening on 51820/udp: start the node: " + START_COMMAND,
+                assertFailed(checkInterface(false, false)));
+        assertEquals(
+                "51820/udp is in use by another process and wgf0 does not"
+                        + " exist: stop that process (ss -lunp), then run: " + START_COMMAND,
+                assertFailed(checkInterface(false, true)));
+        assertEquals(
+                "wgf0 exists, but nothing is listening on 51820/udp: start the node: " + START_COMMAND,
+                assertFailed(checkInterface(true, false)));
+        assertSeverity(Severity.OK, checkInterface(true, true));
+    }
+
+    @Test
+    void warnsIfDefaultPortIsInUse() throws Exception {
+        int port;
+        try (DatagramSocket udp = new DatagramSocket(0);
+                ServerSocket tcp = new ServerSocket(0)) {
+            port = tcp.getLocalPort();
+            assertTrue(HostFactsCollector.isUdpPortInUse(udp.getLocalPort()));
+            assertTrue(HostFactsCollector.isTcpPortInUse(port));
+        }
+        assertFalse(HostFactsCollector.isTcpPortInUse(port));
+        DiagnosticResult inUse = NodeHealthChecks.checkPortAvailable("51820/udp", "--wireguard-port", true);
+        assertSeverity(Severity.WARNING, inUse);
+        assertEquals(
+                "51820/udp is in use by another process: choose another port with --wireguard-port", inUse.summary());
+        assertSeverity(Severity.OK, NodeHealthChecks.checkPortAvailable("51820/udp", "--wireguard-port", false));
+    }
+
+    private static UnderlayPath underlay(int mtu, int linkMtu, boolean ipv6) {
+        return new UnderlayPath("wgf0", mtu, "eth0", linkMtu, "192.0.2.1", ipv6);
+    }
+
+    @Test
+    void failsIfMtuExceedsLinkMtu() {
+        assertEquals(
+                "MTU 1420 of wgf0 is too large to tunnel over eth0 with MTU 1450: ip link set dev wgf0 mtu 1370",
+                assertFailed(NodeHealthChecks.checkMtu(underlay(1420, 1450, false), null)));
+        assertSeverity(Severity.OK, NodeHealthChecks.checkMtu(underlay(1440, 1500, false), null));
+        assertSeverity(Severity.FAILED, NodeHealthChecks.checkMtu(underlay(1440, 1500, true), null));
+    }
+
+    @Test
+    void failsIfPathMtuIsTooSmall() {
+        UnderlayPath path = underlay(1420, 1500, false);
+
+        assertEquals(
+                "packets of 1480 bytes do not reach 192.0.2.1, but smaller ones"
+                        + " do: ip link set dev eth0 mtu 1400, then restart the node",
+                assertFailed(NodeHealthChecks.checkMtu(path, new MtuProbeResult(true, false, 1400))));
+        assertTrue(assertFailed(NodeHealthChecks.checkMtu(path, new MtuProbeResult(true, false, 0)))
+                .contains("lower the MTU of eth0"));
+        assertEquals(
+                Severity.OK,
+                NodeHealthChecks.checkMtu(path, new MtuProbeResult(false, false, 0))
+                        .severity(),
+                "the probe is inconclusive if the host ignores all pings");
+        assertSeverity(Severity.OK, NodeHealthChecks.checkMtu(path, new MtuProbeResult(true, true, 0)));
+    }
+
+    @Test
+    void parsesMtuFromPingOutput() {
+        assertEquals(
+                1400,
+                HostFactsCollector.parseReportedMtu("From 10.0.0.1 icmp_seq=1 Frag needed and DF set (mtu = 1400)\n"));
+        assertEquals(1320, HostFactsCollector.parseReportedMtu("ping: local error: message too long, mtu=1320\n"));
+        assertEquals(1280, HostFactsCollector.parseReportedMtu("From fd00::1 icmp_seq=1 Packet too big: mtu=1280\n"));
+        assertEquals(
+                0,
+                HostFactsCollector.parseReportedMtu("1 packets transmitted, 0 received, 100% packet loss, time 0ms\n"));
+    }
+}

@@ -1,0 +1,211 @@
+package io.wgfabric.webui;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.assertions.PlaywrightAssertions;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.TunnelReport;
+import java.awt.image.BufferedImage;
+import java.awt.image.DataBuffer;
+import java.awt.image.IndexColorModel;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import javax.imageio.IIOImage;
+import javax.imageio.ImageIO;
+import javax.imageio.ImageWriteParam;
+import javax.imageio.ImageWriter;
+import javax.imageio.stream.ImageOutputStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Captures the screenshots for {@code docs/WEB.md} in the directory set by {@code -Dui.screenshots=DIR}. */
+@Timeout(600)
+@Tag("browser")
+class DocumentationScreenshotsTest {
+    private static final Path OUTPUT_DIR = Path.of(System.getProperty("ui.screenshots", "target/screenshots"));
+    private static final long MAX_BYTES = 150 * 1024;
+    private static final double TIMEOUT_MILLIS = 90_000;
+    private static final int PALETTE_SIZE = 256;
+
+    @TempDir
+    private Path root;
+
+    @BeforeAll
+    static void setUp() throws IOException {
+        PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
+        Files.createDirectories(OUTPUT_DIR);
+    }
+
+    private static void capture(Page page, String name) throws IOException {
+        assertThat(page.locator("main[aria-busy]")).hasCount(0);
+        assertThat(page.locator("#messages")).isEmpty();
+        Path file = OUTPUT_DIR.resolve(name + ".png");
+        writePng(ImageIO.read(new ByteArrayInputStream(page.screenshot())), file);
+        long bytes = Files.size(file);
+        assertTrue(bytes <= MAX_BYTES, () -> file + " is too large: " + bytes + " bytes");
+    }
+
+    /** Writes an indexed-color PNG with maximum compression. The browser's encoder favors speed over size. */
+    private static void writePng(BufferedImage image, Path file) throws IOException {
+        BufferedImage indexed =
+                new BufferedImage(image.getWidth(), image.getHeight(), BufferedImage.TYPE_BYTE_INDEXED, palette(image));
+        for (int y = 0; y < image.getHeight(); y++) {
+            for (int x = 0; x < image.getWidth(); x++) {
+                indexed.setRGB(x, y, image.getRGB(x, y));
+            }
+        }
+        ImageWriter writer = ImageIO.getImageWritersByFormatName("png").next();
+        ImageWriteParam parameters = writer.getDefaultWriteParam();
+        parameters.setCompressionMode(ImageWriteParam.MODE_EXPLICIT);
+        parameters.setCompressionQuality(0);
+        try (ImageOutputStream out = ImageIO.createImageOutputStream(Files.newOutputStream(file))) {
+            writer.setOutput(out);
+            writer.write(null, new IIOImage(indexed, null, null), parameters);
+        } finally {
+            writer.dispose();
+        }
+    }
+
+    /** Returns a palette of an image's most frequent colors. */
+    private static IndexColorModel palette(BufferedImage image) {
+        Map<Integer, Integer> counts = new TreeMap<>();
+        for (int rgb : image.getRGB(0, 0, image.getWidth(), image.getHeight(), null, 0, image.getWidth())) {
+            counts.merge(rgb & 0xffffff, 1, Integer::sum);
+        }
+        int[] colors = counts.entrySet().stream()
+                .sorted(Map.Entry.<Integer, Integer>comparingByValue().reversed())
+                .limit(PALETTE_SIZE)
+                .mapToInt(Map.Entry::getKey)
+                .toArray();
+        return new IndexColorModel(8, colors.length, colors, 0, false, -1, DataBuffer.TYPE_BYTE);
+    }
+
+    /**
+     * Returns a fake status for the tunnel between two nodes. Most tunnels between the two example offices are relayed
+     * by a manager.
+     */
+    private static TunnelReport pairReport(String name, String other, NodeId otherId, NodeId relay) {
+        boolean involvesManager = name.startsWith("m") || other.startsWith("m");
+        boolean differentSites = name.startsWith("berlin") != other.startsWith("berlin");
+        long hash = hash(name.compareTo(other) < 0 ? name + other : other + name);
+        if (!involvesManager && differentSites && Math.floorMod(hash, 5) != 0) {
+            return TunnelReport.relayed(otherId, relay);
+        }
+        return TunnelReport.direct(otherId, Math.floorMod(hash >>> 8, 125L));
+    }
+
+    private static long hash(String text) {
+        long hash = text.hashCode() * 0x9E3779B97F4A7C15L;
+        return ((hash ^ (hash >>> 29)) * 0xBF58476D1CE4E5B9L) >>> 4;
+    }
+
+    private static NodeId relay(BrowserTestCluster fabric) {
+        return fabric.managers.get(0).self().id();
+    }
+
+    private BrowserTestCluster startCluster(String name, int managers) throws IOException {
+        BrowserTestCluster[] holder = new BrowserTestCluster[1];
+        holder[0] = new BrowserTestCluster(
+                Files.createDirectory(root.resolve(name)),
+                managers,
+                (self, other, otherId) -> holder[0] == null
+                        ? TunnelReport.direct(otherId, 1L)
+                        : pairReport(self, other, otherId, relay(holder[0])));
+        return holder[0];
+    }
+
+    @Test
+    void capturesSmallCluster() throws Exception {
+        try (HeadlessBrowser browser = new HeadlessBrowser();
+                BrowserTestCluster fabric = startCluster("few", 3)) {
+            Page page = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric);
+            assertThat(page.locator("main")).containsText("All nodes are healthy");
+            capture(page, "empty");
+            for (String name : List.of("berlin-1", "berlin-2", "paris-1")) {
+                fabric.nodes.join(name, fabric.createToken(1));
+            }
+            assertThat(page.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
+            capture(page, "overview-6");
+            BrowserTestActions.navigate(page, "Mesh");
+            page.getByLabel("Show pairs for").selectOption("paris-1");
+            capture(page, "mesh-6-chosen");
+            Page dark = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.DARK, fabric);
+            assertThat(dark.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
+            capture(dark, "dark");
+            Page phone = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.PHONE, fabric);
+            assertThat(phone.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
+            capture(phone, "phone-mesh");
+            BrowserTestActions.navigate(phone, "Nodes");
+            assertThat(phone.locator("tbody tr")).hasCount(6);
+            capture(phone, "phone-nodes");
+
+            fabric.setPolicy("""
+                    {'rules':[{'from':['node:berlin-1'],'to':['node:paris-1'],'ports':['tcp/5432']},
+                      {'from':['role:manager'],'to':['*'],'ports':['tcp/22','tcp/443']}],
+                     'tests':[{'from':'node:berlin-2','to':'node:paris-1','deny':['tcp/5432']}]}""");
+            BrowserTestActions.navigate(page, "Access policy");
+            page.getByLabel("From").fill("berlin-2");
+            page.getByLabel("To", new Page.GetByLabelOptions().setExact(true)).fill("paris-1");
+            page.getByLabel("Port").fill("tcp/5432");
+            BrowserTestActions.button(page, "Check access").click();
+            assertThat(page.locator("main [role=status]").first()).containsText("No: ");
+            capture(page, "access");
+
+            BrowserTestActions.navigate(page, "Tokens");
+            page.getByLabel("Tags (comma-separated)").fill("office");
+            BrowserTestActions.button(page, "Create token").click();
+            assertThat(page.locator(".joinline")).isVisible();
+            capture(page, "token");
+            fabric.submit(new Command.QuarantineNode(fabric.nodeId("berlin-2"), "lost laptop", null));
+            BrowserTestActions.navigate(page, "Nodes");
+            assertThat(BrowserTestActions.row(page, "lost laptop")).containsText("quarantined");
+            capture(page, "quarantined");
+            BrowserTestActions.navigate(page, "Overview");
+            fabric.managers.get(2).close();
+            assertThat(BrowserTestActions.row(page, "m3").first()).containsText("unreachable");
+            assertThat(page.locator(".dot.offline")).hasCount(1);
+            capture(page, "dead-manager");
+            BrowserTestActions.navigate(phone, "Overview");
+            capture(phone, "phone-trouble");
+            assertEquals(List.of(), browser.consoleErrors());
+        }
+    }
+
+    /** Captures screenshots of a 100-node cluster. This is slow, because one thread sends all heartbeats. */
+    @Test
+    @Tag("screenshots")
+    void capturesHundredNodeCluster() throws Exception {
+        try (HeadlessBrowser browser = new HeadlessBrowser();
+                BrowserTestCluster fabric = startCluster("many", 3)) {
+            String token = fabric.createToken(97);
+            for (int number = 1; number <= 97; number++) {
+                fabric.nodes.join((number <= 60 ? "berlin-" : "paris-") + number, token);
+            }
+            fabric.nodes.stopHeartbeats("berlin-7");
+            Page page = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric);
+            assertThat(page.locator("main")).containsText("berlin-7 went offline");
+            capture(page, "overview-100");
+            BrowserTestActions.navigate(page, "Mesh");
+            page.waitForCondition(
+                    () -> page.locator(".cell.unknown").count() == 0
+                            && page.locator(".cell.relayed").count() == 1,
+                    new Page.WaitForConditionOptions().setTimeout(TIMEOUT_MILLIS));
+            page.setViewportSize(1280, 1060);
+            capture(page, "mesh-100");
+            assertThat(page.locator("main")).not().containsText("null");
+            assertEquals(List.of(), browser.consoleErrors());
+        }
+    }
+}

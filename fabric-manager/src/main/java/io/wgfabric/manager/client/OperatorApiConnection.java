@@ -1,0 +1,43 @@
+package io.wgfabric.manager.client;
+
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Keeps an API client in sync with a credential file. The file's ID token, CA and manager addresses can change.
+ * Thread-safe.
+ */
+final class OperatorApiConnection {
+    private final Path file;
+    private OperatorCredentialFile contents;
+    private ControlPlaneClient client;
+
+    OperatorApiConnection(Path file) throws IOException {
+        this.file = file;
+        contents = OperatorCredentialFile.read(file).refreshIfDue(file);
+        client = ManagerApiClientFactory.forOperator(file);
+    }
+
+    /** Returns the API client, recreating it if the operator credential file has changed. */
+    synchronized ControlPlaneClient client() {
+        try {
+            OperatorCredentialFile current = OperatorCredentialFile.read(file).refreshIfDue(file);
+            if (!current.equals(contents)) {
+                client = ManagerApiClientFactory.forOperator(file);
+                contents = current;
+            }
+            return client;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e.getMessage(), e);
+        }
+    }
+
+    synchronized void saveManagers(List<String> addresses) {
+        ManagerApiClientFactory.updateManagerAddresses(file, addresses);
+    }
+}

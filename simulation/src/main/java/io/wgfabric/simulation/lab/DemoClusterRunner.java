@@ -1,0 +1,153 @@
+package io.wgfabric.simulation.lab;
+
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
+import io.wgfabric.simulation.cluster.NodeStartupException;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.TestFiles;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Implements the {@code fabric lab} demo command. It starts a temporary cluster, runs checks and prints a report. The
+ * cluster is always removed afterwards.
+ */
+final class DemoClusterRunner {
+    private static final int LOG_TAIL_LINES = 15;
+    private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
+
+    private final DemoClusterOptions options;
+    private final boolean useDocker;
+    private final DemoClusterConsole console;
+    private final DemoClusterReport report = new DemoClusterReport();
+    private final List<DemoClusterReport.NodeRow> rows = new ArrayList<>();
+    private volatile boolean running;
+
+    DemoClusterRunner(DemoClusterOptions options, boolean useDocker, DemoClusterConsole console) {
+        this.options = options;
+        this.useDocker = useDocker;
+        this.console = console;
+    }
+
+    /** Runs the demo cluster from setup to cleanup. Returns exit status 0 only if every check passed. */
+    int run() {
+        long start = System.nanoTime();
+        console.println(console.bold("fabric lab") + "  " + options.managers() + " managers and " + options.peers()
+                + " peers, each in its own " + (useDocker ? "container" : "network namespace"));
+        if (useDocker && FabricCluster.unavailableReason().isPresent()) {
+            report.runStep(console, "Build Docker images", this::buildImages);
+        }
+        FabricCluster fabric = FabricCluster.of(options.managers(), options.peers() + 1)
+                .withEngine(useDocker ? FabricCluster.Engine.DOCKER : FabricCluster.Engine.NETNS)
+                .withJvmOptions(List.of("-XX:TieredStopAtLevel=1"))
+                .withLogDirectory(TestFiles.TEMP_DIRECTORY)
+                .withProgressListener(this::showProgress)
+                .startEmpty();
+        running = true;
+        Thread shutdownHook = new Thread(() -> cleanUpOnShutdown(fabric), "lab-interrupted");
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
+        runScenarios(fabric);
+        if (options.keep()) {
+            report.print(console, rows, Durations.since(start));
+            keepRunning(fabric);
+        }
+        report.runStep(console, "Clean up", () -> {
+            fabric.close();
+            return report.check(
+                    "Cleanup leaves nothing behind", fabric.leakedResources().isEmpty(), cleanupSummary(fabric));
+        });
+        running = false;
+        report.print(console, rows, Durations.since(start));
+        if (report.failureCount() > 0) {
+            console.println("Node logs are saved in " + fabric.logDirectory());
+            return 1;
+        }
+        TestFiles.deleteRecursively(fabric.logDirectory());
+        return 0;
+    }
+
+    private void showProgress(String line) {
+        if (running) {
+            console.setActivity(line);
+        } else {
+            console.println("  note   " + line);
+        }
+    }
+
+    private String buildImages() {
+        console.setActivity("First run only; this takes a few minutes");
+        Path buildScript = Path.of(System.getProperty(JavaCommandLineBuilder.LAUNCHER_PROPERTY, "fabric"))
+                .resolveSibling("deploy/images/build");
+        ExternalCommandRunner.Result result =
+                ExternalCommandRunner.run(BUILD_TIMEOUT, Map.of(), List.of(buildScript.toString()));
+        if (!result.ok()) {
+            throw new TestClusterException(buildScript + " failed: " + result.reason());
+        }
+        return "images built";
+    }
+
+    private void runScenarios(FabricCluster fabric) {
+        DemoClusterScenarios scenarios = new DemoClusterScenarios(fabric, console, report);
+        try {
+            scenarios.bootstrapAndJoin(options.managers(), options.peers());
+            scenarios.failover();
+            scenarios.rotateKeysAndRevokeToken();
+            if (!useDocker) {
+                PrivateKeyLeakCheck leakCheck = new PrivateKeyLeakCheck(report);
+                report.runStep(console, "8 Scan for leaked private keys", () -> leakCheck.check(fabric.nodes()));
+            }
+            rows.addAll(scenarios.nodeRows());
+        } catch (TestClusterException e) {
+            if (report.failureCount() == 0) {
+                report.check("All scenarios complete", false, e.message());
+            }
+            if (e instanceof NodeStartupException failure) {
+                failure.node()
+                        .tailOutput(LOG_TAIL_LINES)
+                        .forEach(line -> console.println("         " + failure.node() + " | " + line));
+            }
+        }
+    }
+
+    /** Keeps the demo cluster running for the user to explore until this process is terminated. */
+    private void keepRunning(FabricCluster fabric) {
+        console.println("\nThe demo cluster is still running (PID "
+                + ProcessHandle.current().pid()
+                + "). Press Ctrl-C to remove it. Try these commands in another terminal:");
+        FabricNode manager = fabric.manager();
+        if (useDocker) {
+            console.println("  docker exec -u fabric " + fabric.id() + "-" + manager + " fabric status");
+            console.println("  docker exec " + fabric.id() + "-p1 wg show");
+        } else {
+            String nsenter = "  nsenter -t " + manager.machine().pid() + " -n -m ";
+            console.println(nsenter + System.getProperty(JavaCommandLineBuilder.LAUNCHER_PROPERTY, "fabric")
+                    + " status --data " + manager.host().dataDirectory());
+            console.println(nsenter + "wg show");
+        }
+        new Semaphore(0).acquireUninterruptibly();
+    }
+
+    /** Removes the demo cluster after Ctrl-C, SIGTERM or a terminal hangup. */
+    private void cleanUpOnShutdown(FabricCluster fabric) {
+        if (running) {
+            console.mute();
+            console.printUnmuted("fabric lab: interrupted, cleaning up");
+            fabric.close();
+            TestFiles.deleteRecursively(fabric.logDirectory());
+            console.printUnmuted("fabric lab: " + cleanupSummary(fabric));
+        }
+    }
+
+    private static String cleanupSummary(FabricCluster fabric) {
+        return fabric.leakedResources().isEmpty()
+                ? "removed all resources of " + fabric.id()
+                : "failed to remove " + fabric.leakedResources();
+    }
+}

@@ -1,0 +1,358 @@
+package io.wgfabric.simulation.lab;
+
+import io.wgfabric.api.common.Role;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.cluster.MeshReachability;
+import io.wgfabric.simulation.cluster.NodeStartupException;
+import io.wgfabric.simulation.machine.ContinuousPing;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.TestMachine;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The test scenarios for the demo cluster. There are four: join, leader failover, scale-out, and key rotation with
+ * token revocation. They run in sequence on one cluster, with any engine that supports tunnels. A failed check is
+ * recorded and the run continues; a step that cannot complete throws {@link TestClusterException}.
+ */
+public final class DemoClusterScenarios {
+    /** The time after a handshake at which a WireGuard session expires. */
+    private static final long MAX_HANDSHAKE_AGE_SECONDS = 180;
+
+    /** The CPU scheduling weight given to a node while its packet loss is measured. It equals a manager's weight. */
+    private static final int CPU_WEIGHT = 16;
+
+    /** The minimum number of managers that retains a quorum when one fails. */
+    private static final int MIN_FAULT_TOLERANT_MANAGERS = 3;
+
+    private final FabricCluster fabric;
+    private final DemoClusterConsole console;
+    private final DemoClusterReport report;
+    private final Map<FabricNode, Duration> joinTimes = new HashMap<>();
+    private final Map<Role, JoinToken> tokens = new EnumMap<>(Role.class);
+    private @Nullable FabricNode killedLeader;
+
+    /** Prepares the demo scenarios for an empty cluster, printing to standard output. */
+    public DemoClusterScenarios(FabricCluster fabric) {
+        this(fabric, new DemoClusterConsole(System.out, false, false), new DemoClusterReport());
+    }
+
+    DemoClusterScenarios(FabricCluster fabric, DemoClusterConsole console, DemoClusterReport report) {
+        this.fabric = fabric;
+        this.console = console;
+        this.report = report;
+    }
+
+    /** Returns one line for each check that has failed so far. */
+    public List<String> failures() {
+        return report.checks().stream()
+                .filter(check -> !check.passed())
+                .map(check -> check.name() + ": " + check.details())
+                .toList();
+    }
+
+    private void step(String title, Supplier<String> action) {
+        report.runStep(console, title, action);
+    }
+
+    /** Runs a demo step with a single check. The check passes unless the action throws. */
+    private void checkedStep(String title, String checkName, Supplier<String> action) {
+        step(title, () -> report.check(checkName, true, action.get()));
+    }
+
+    private JoinToken token(Role role) {
+        return Objects.requireNonNull(tokens.get(role), "bootstrapAndJoin must run first");
+    }
+
+    /** Bootstraps the cluster, then joins the other managers and at least two peers with tokens. */
+    public void bootstrapAndJoin(int managers, int peers) {
+        step("1 Bootstrap the first manager", () -> {
+            FabricNode manager = addManager(null);
+            return manager + " is listening on " + fabric.manager().address();
+        });
+        step("2 Create join tokens", () -> {
+            tokens.put(Role.MGMT, fabric.createToken(Role.MGMT, managers));
+            tokens.put(Role.PEER, fabric.createToken(Role.PEER, peers));
+            return "one for the managers, one for " + peers + " peers";
+        });
+        if (managers > 1) {
+            step(
+                    "3 Join the remaining managers",
+                    () -> Stream.generate(() -> addManager(token(Role.MGMT)))
+                            .limit(managers - 1)
+                            .map(node -> node + " " + Durations.format(joinTimes.getOrDefault(node, Duration.ZERO)))
+                            .collect(Collectors.joining(", ")));
+        }
+        step("4 Join the peers", () -> recordJoinTimes(fabric.addPeers(peers, token(Role.PEER))));
+        step("  Reject invalid join tokens", () -> {
+            expectJoinRejected("an exhausted token", token(Role.PEER), "usage limit");
+            expectJoinRejected("a token for the wrong role", token(Role.MGMT), "role");
+            JsonNode tokenList = fabric.runCliJson("token", "list");
+            List<Integer> useCounts =
+                    List.of(useCount(tokenList, token(Role.MGMT)), useCount(tokenList, token(Role.PEER)));
+            boolean passed = useCounts.equals(List.of(managers - 1, peers)) && listsAllNodes(fabric.manager());
+            return report.check(
+                    "Each join consumes one token use",
+                    passed,
+                    "use counts of [manager token, peer token]: " + useCounts);
+        });
+        checkFullMesh("Full mesh after the joins");
+        step("  Check WireGuard handshakes", this::checkHandshakes);
+    }
+
+    private FabricNode addManager(@Nullable JoinToken token) {
+        long start = System.nanoTime();
+        FabricNode manager = fabric.addManager(token);
+        joinTimes.put(manager, Durations.since(start));
+        return manager;
+    }
+
+    private String recordJoinTimes(List<FabricNode> peers) {
+        peers.forEach(peer -> joinTimes.put(peer, peer.joinTimings().firstPing()));
+        List<Duration> times = peers.stream().map(joinTimes::get).toList();
+        return "time to first ping: median " + Durations.format(Durations.median(times)) + ", max "
+                + Durations.format(Durations.max(times));
+    }
+
+    /**
+     * Demonstrates leader failover. Kills the leader under traffic, joins another peer, and restarts the killed
+     * manager.
+     */
+    public void failover() {
+        FabricNode leader = fabric.leader();
+        boolean keepsQuorum = fabric.managers().size() >= MIN_FAULT_TOLERANT_MANAGERS;
+        PingStats pingStats = startTraffic(fabric.peers().get(0), fabric.peers().get(1))
+                .measureDuring(() -> {
+                    step("5 Kill the leader under traffic", () -> {
+                        leader.kill();
+                        killedLeader = leader;
+                        return "sent SIGKILL to leader " + leader;
+                    });
+                    if (keepsQuorum) {
+                        joinAfterFailover();
+                        checkFullMesh("Full mesh after the leader is killed");
+                    }
+                });
+        step(
+                "  Measure packet loss during failover",
+                () -> report.check(
+                        "No packet loss during leader failover", pingStats.lost() == 0, pingStats.toString()));
+        step(
+                "  Restart the killed manager",
+                () -> leader + " was ready after " + Durations.format(Durations.measure(leader::restart)));
+        if (!keepsQuorum) {
+            joinAfterFailover();
+        }
+        checkedStep(
+                "  Wait for the manager to catch up", "All managers have the same state", fabric::awaitConsistentState);
+        checkFullMesh("Full mesh after the manager restarts");
+    }
+
+    private void joinAfterFailover() {
+        checkedStep("  Create another join token", "Cluster accepts writes after failover", () -> {
+            Duration elapsed = Durations.measure(() -> tokens.put(Role.PEER, fabric.createToken(Role.PEER, 2)));
+            return Durations.format(elapsed) + " via " + fabric.manager();
+        });
+        checkedStep(
+                "  Join another peer",
+                "New peer joins after failover",
+                () -> recordJoinTimes(fabric.addPeers(1, token(Role.PEER))));
+    }
+
+    /** Adds peers until the cluster has the given number. */
+    public void scaleOut(int peers) {
+        step("  Join more peers", () -> {
+            int missing = peers - fabric.peers().size();
+            String times = recordJoinTimes(fabric.addPeers(missing));
+            boolean allRunning =
+                    fabric.runningNodes().size() == fabric.managers().size() + peers;
+            return report.check("All nodes are running", allRunning, times);
+        });
+        checkFullMesh("Full mesh with " + peers + " peers");
+    }
+
+    /**
+     * Demonstrates key rotation and token revocation. A peer's keys are rotated under traffic, then a join token with
+     * one use left is revoked.
+     */
+    public void rotateKeysAndRevokeToken() {
+        FabricNode peer = fabric.peers().get(0);
+        step("6 Rotate keys of " + peer + " under traffic", () -> {
+            Set<String> oldKeys = fabric.publicKeys(peer);
+            PingStats pingStats =
+                    startTraffic(peer, fabric.peers().get(1)).measureDuring(() -> fabric.rotateKeys(peer));
+            String interfaceKeys =
+                    peer.runChecked("wg", "show", "all", "public-key").out();
+            boolean rotated = fabric.publicKeys(peer).stream().allMatch(interfaceKeys::contains)
+                    && oldKeys.stream().noneMatch(interfaceKeys::contains);
+            report.check("Peer " + peer + " uses its new keys", rotated, "verified on both WireGuard interfaces");
+            String details = pingStats + " (both directions)";
+            return report.check("No packet loss during key rotation of " + peer, pingStats.lost() == 0, details);
+        });
+        JoinToken token = token(Role.PEER);
+        step("7 Run CLI commands on a follower", () -> checkFollowerOperations(token));
+        step("  Reject a revoked token", () -> {
+            String output = expectJoinRejected("a revoked token", token, "was revoked");
+            int uses = useCount(fabric.runCliJson("token", "list"), token);
+            boolean unchanged = uses == 1 && listsAllNodes(fabric.manager());
+            report.check(
+                    "Rejected join changes no state",
+                    unchanged,
+                    "checked that the token's use count and the node list are unchanged");
+            return output;
+        });
+        checkFullMesh("Full mesh after all scenarios");
+    }
+
+    /** Checks that a Raft follower serves reads and writes. One of the writes revokes the given token. */
+    private String checkFollowerOperations(JoinToken token) {
+        FabricNode leader = fabric.leader();
+        FabricNode follower = fabric.managers().stream()
+                .filter(node -> node != leader)
+                .findFirst()
+                .orElse(leader);
+        boolean servedLocally =
+                follower.runCliJson("status").at("/manager/name").asString("").equals(follower.name());
+        JoinToken created = JoinToken.of(follower.runCliJson("token", "create", "--role", "peer"));
+        JsonNode revoked = follower.runCliJson("token", "revoke", token.id());
+        JsonNode tokenList = follower.runCliJson("token", "list");
+        List<String> states = Stream.of(findToken(tokenList, created), revoked, findToken(tokenList, token))
+                .map(row -> row.path("state").asString(""))
+                .toList();
+        return report.check(
+                "Follower serves status, token and node commands",
+                servedLocally && states.equals(List.of("valid", "revoked", "revoked")) && listsAllNodes(follower),
+                follower + (follower == leader ? " is the only manager" : " is a follower"));
+    }
+
+    /**
+     * Checks that a join is rejected cleanly. Expects one line of output, exit status 1 and nothing left on the
+     * machine.
+     */
+    private String expectJoinRejected(String description, JoinToken token, String reason) {
+        String name = "Join with " + description + " is rejected";
+        try {
+            return report.check(name, false, fabric.addPeer(token, List.of()) + " was allowed to join");
+        } catch (NodeStartupException e) {
+            TestMachine machine = e.node().machine();
+            String output = String.join(" / ", e.node().tailOutput(2));
+            if (machine instanceof NamespaceHost host) {
+                boolean clean = host.interfaces().size() == 2 && !Files.exists(host.dataDirectory());
+                String details = "checked interfaces and data directory of " + host;
+                report.check("Rejected node leaves nothing behind", clean, details);
+            }
+            boolean passed = machine.awaitExit() == 1 && e.node().tailOutput(2).size() == 1 && output.contains(reason);
+            return report.check(name, passed, output);
+        }
+    }
+
+    private static JsonNode findToken(JsonNode tokenList, JoinToken token) {
+        return tokenList
+                .valueStream()
+                .filter(row -> row.path("id").asString("").equals(token.id()))
+                .findFirst()
+                .orElseThrow(() -> new TestClusterException("token " + token.id() + " not found in the token list"));
+    }
+
+    private static int useCount(JsonNode tokenList, JoinToken token) {
+        return findToken(tokenList, token).path("used").asInt(-1);
+    }
+
+    private boolean listsAllNodes(FabricNode manager) {
+        Set<String> names = fabric.nodes().stream().map(FabricNode::name).collect(Collectors.toSet());
+        return nodeStatuses(manager).keySet().equals(names);
+    }
+
+    private static Map<String, String> nodeStatuses(FabricNode manager) {
+        return manager.runCliJson("node", "list")
+                .valueStream()
+                .collect(Collectors.toMap(
+                        row -> row.path("name").asString(),
+                        row -> row.path("status").asString()));
+    }
+
+    /**
+     * Starts pings in both directions between two nodes. Raises their CPU weight so that a busy host does not delay the
+     * pings.
+     */
+    public static ContinuousPing startTraffic(FabricNode first, FabricNode second) {
+        first.setCpuWeight(CPU_WEIGHT);
+        second.setCpuWeight(CPU_WEIGHT);
+        return first.startPing(second.v4()).and(second.startPing(first.v4()));
+    }
+
+    private void checkFullMesh(String checkName) {
+        step("  Ping between all nodes", () -> {
+            MeshReachability mesh = fabric.awaitMesh();
+            String details =
+                    "checked the interface addresses of " + mesh.nodes().size() + " nodes";
+            report.check("IPv4 and IPv6 addresses are unique", mesh.hasUniqueAddresses(), details);
+            return report.check(checkName, mesh.isComplete(), mesh.toString());
+        });
+    }
+
+    /** Checks that {@code wg show} on each node reports a recent handshake with every other node. */
+    private String checkHandshakes() {
+        Collection<List<Long>> ages =
+                fabric.mapNodes(DemoClusterScenarios::readHandshakeAges).values();
+        long minRecent = ages.stream()
+                .mapToLong(nodeAges -> nodeAges.stream()
+                        .filter(age -> age <= MAX_HANDSHAKE_AGE_SECONDS)
+                        .count())
+                .min()
+                .orElse(0);
+        boolean passed = minRecent >= ages.size() - 1;
+        String details = "every node has at least " + minRecent + " recent handshakes";
+        return report.check("All WireGuard handshakes are recent", passed, details);
+    }
+
+    private static List<Long> readHandshakeAges(FabricNode node) {
+        return handshakeAges(
+                node.runChecked("wg", "show", "all", "latest-handshakes").out(), Instant.now());
+    }
+
+    /** Returns the age in seconds of each completed handshake. A peer on two interfaces is counted twice. */
+    static List<Long> handshakeAges(String latestHandshakes, Instant now) {
+        return latestHandshakes
+                .lines()
+                .map(line -> line.split("\t", -1))
+                .filter(fields -> fields.length == 3 && !fields[2].equals("0"))
+                .map(fields -> Math.max(0, now.getEpochSecond() - Long.parseLong(fields[2])))
+                .toList();
+    }
+
+    /** Returns the rows of the node table, with each node's status as reported by the cluster. */
+    List<DemoClusterReport.NodeRow> nodeRows() {
+        Map<String, String> states = nodeStatuses(fabric.manager());
+        FabricNode leader = fabric.leader();
+        return fabric.runningNodes().stream()
+                .map(node -> new DemoClusterReport.NodeRow(
+                        node.name(),
+                        node.isManager(),
+                        node.overlayAddresses(),
+                        Optional.ofNullable(joinTimes.get(node)),
+                        states.get(node.name())
+                                + (node == killedLeader ? ", restarted" : "")
+                                + (node == leader ? ", leader" : "")))
+                .toList();
+    }
+}

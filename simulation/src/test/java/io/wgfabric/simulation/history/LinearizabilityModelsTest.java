@@ -1,0 +1,201 @@
+package io.wgfabric.simulation.history;
+
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import io.wgfabric.simulation.history.AddressLeaseModel.Acquire;
+import io.wgfabric.simulation.history.AddressLeaseModel.CurrentHolder;
+import io.wgfabric.simulation.history.AddressLeaseModel.Rejection;
+import io.wgfabric.simulation.history.AddressLeaseModel.Release;
+import io.wgfabric.simulation.history.JoinTokenModel.Create;
+import io.wgfabric.simulation.history.JoinTokenModel.OtherRejection;
+import io.wgfabric.simulation.history.JoinTokenModel.Read;
+import io.wgfabric.simulation.history.JoinTokenModel.ReadResult;
+import io.wgfabric.simulation.history.JoinTokenModel.Revoke;
+import io.wgfabric.simulation.history.JoinTokenModel.TokenExhausted;
+import io.wgfabric.simulation.history.JoinTokenModel.TokenRevoked;
+import io.wgfabric.simulation.history.JoinTokenModel.Use;
+import io.wgfabric.simulation.history.LinearizabilityResult.Linearizable;
+import io.wgfabric.simulation.history.LinearizabilityResult.NotLinearizable;
+import io.wgfabric.simulation.history.NodeLifecycleModel.Request;
+import io.wgfabric.simulation.history.NodeLifecycleModel.Response;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the models that the linearizability checker uses. They cover tokens, address leases, the node lifecycle and
+ * idempotency.
+ */
+final class LinearizabilityModelsTest {
+    private static final long BUDGET = 100_000;
+
+    private static final JoinTokenModel.Response OK = new JoinTokenModel.Ok();
+    private static final JoinTokenModel TOKEN = new JoinTokenModel();
+    private static final AddressLeaseModel LEASE = new AddressLeaseModel();
+    private static final NodeLifecycleModel NODE = new NodeLifecycleModel();
+
+    private static <I, O> RecordedOperation<I, O> op(long invoked, long returned, I request, O response) {
+        return RecordedOperation.of("p" + invoked, invoked, returned, request, response);
+    }
+
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    private static <S, I, O> void assertAccepts(SequentialModel<S, I, O> model, RecordedOperation<I, O>... history) {
+        assertInstanceOf(Linearizable.class, LinearizabilityChecker.check(model, List.of(history), BUDGET));
+    }
+
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    private static <S, I, O> void assertRejects(SequentialModel<S, I, O> model, RecordedOperation<I, O>... history) {
+        assertInstanceOf(NotLinearizable.class, LinearizabilityChecker.check(model, List.of(history), BUDGET));
+    }
+
+    @Test
+    void tokenAllowsJoinsUpToUseLimit() {
+        assertAccepts(
+                TOKEN,
+                op(0, 1, new Create(2), OK),
+                op(2, 20, new Use("a"), OK),
+                op(2, 20, new Use("b"), new TokenExhausted()),
+                op(2, 20, new Use("c"), OK),
+                op(30, 31, new Read(), new ReadResult(2, false)));
+    }
+
+    @Test
+    void rejectsTokenUseBeyondLimit() {
+        assertRejects(TOKEN, op(0, 1, new Create(1), OK), op(2, 20, new Use("a"), OK), op(2, 20, new Use("b"), OK));
+    }
+
+    @Test
+    void retryReturnsOriginalResponseWithoutConsumingUse() {
+        assertAccepts(
+                TOKEN,
+                op(0, 1, new Create(1), OK),
+                op(2, 3, new Use("a"), OK),
+                op(4, 5, new Use("a"), OK),
+                op(6, 7, new Read(), new ReadResult(1, false)));
+        assertRejects(
+                TOKEN,
+                op(0, 1, new Create(2), OK),
+                op(2, 3, new Use("a"), OK),
+                op(4, 5, new Use("a"), OK),
+                op(6, 7, new Read(), new ReadResult(2, false)));
+        assertRejects(
+                TOKEN,
+                op(0, 1, new Create(1), OK),
+                op(2, 3, new Use("a"), OK),
+                op(4, 5, new Use("a"), new TokenExhausted()));
+    }
+
+    @Test
+    void rejectsExhaustedResponseWhileUsesRemain() {
+        assertRejects(TOKEN, op(0, 1, new Create(1), OK), op(2, 3, new Use("a"), new TokenExhausted()));
+    }
+
+    @Test
+    void revokedTokenAllowsNoJoins() {
+        assertAccepts(
+                TOKEN,
+                op(0, 1, new Create(5), OK),
+                op(2, 10, new Revoke(), OK),
+                op(2, 10, new Use("a"), OK),
+                op(11, 12, new Use("b"), new TokenRevoked()));
+        assertRejects(TOKEN, op(0, 1, new Create(5), OK), op(2, 3, new Revoke(), OK), op(4, 5, new Use("a"), OK));
+    }
+
+    @Test
+    void unrelatedRejectionRequiresValidTokenAndConsumesNoUse() {
+        assertAccepts(
+                TOKEN,
+                op(0, 1, new Create(1), OK),
+                op(2, 3, new Use("a"), new OtherRejection()),
+                op(4, 5, new Use("b"), OK));
+        assertRejects(
+                TOKEN,
+                op(0, 1, new Create(1), OK),
+                op(2, 3, new Use("b"), OK),
+                op(4, 5, new Use("a"), new OtherRejection()));
+    }
+
+    @Test
+    void indeterminateTokenUseCountsAtMostOnce() {
+        RecordedOperation<JoinTokenModel.Request, JoinTokenModel.Response> timedOutUse =
+                RecordedOperation.indeterminate("p", 2, new Use("a"));
+        assertAccepts(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(0, false)));
+        assertAccepts(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(1, false)));
+        assertRejects(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(2, false)));
+    }
+
+    @Test
+    void rejectsDecreasingUseCount() {
+        assertRejects(
+                TOKEN,
+                op(0, 1, new Create(2), OK),
+                op(2, 20, new Use("a"), OK),
+                op(3, 4, new Read(), new ReadResult(1, false)),
+                op(5, 6, new Read(), new ReadResult(0, false)));
+    }
+
+    @Test
+    void addressHasAtMostOneHolder() {
+        assertAccepts(
+                LEASE,
+                op(0, 10, new Acquire("a"), new AddressLeaseModel.Ok()),
+                op(0, 10, new Acquire("b"), new Rejection()),
+                op(11, 12, new AddressLeaseModel.Read(), new CurrentHolder("a")));
+        assertRejects(
+                LEASE,
+                op(0, 10, new Acquire("a"), new AddressLeaseModel.Ok()),
+                op(0, 10, new Acquire("b"), new AddressLeaseModel.Ok()));
+    }
+
+    @Test
+    void releasedAddressEntersCooldown() {
+        assertAccepts(
+                LEASE,
+                op(0, 1, new Acquire("a"), new AddressLeaseModel.Ok()),
+                op(2, 3, new Release("a"), new AddressLeaseModel.Ok()),
+                op(4, 5, new Acquire("b"), new Rejection()),
+                op(6, 7, new AddressLeaseModel.Read(), new CurrentHolder(null)));
+        assertRejects(
+                LEASE,
+                op(0, 1, new Acquire("a"), new AddressLeaseModel.Ok()),
+                op(2, 3, new Release("a"), new AddressLeaseModel.Ok()),
+                op(4, 5, new Acquire("b"), new AddressLeaseModel.Ok()));
+    }
+
+    @Test
+    void acquiringFreeAddressMustSucceed() {
+        assertRejects(LEASE, op(0, 1, new Acquire("a"), new Rejection()));
+    }
+
+    @Test
+    void nodeRemovalIsPermanent() {
+        RecordedOperation<Request, Response> join = op(0, 1, Request.JOIN, Response.OK);
+        RecordedOperation<Request, Response> remove = op(2, 10, Request.REMOVE, Response.OK);
+        assertAccepts(NODE, join, remove, op(3, 4, Request.QUARANTINE, Response.OK));
+        assertAccepts(NODE, join, remove, op(11, 12, Request.RELEASE, Response.NOT_FOUND));
+        assertRejects(NODE, join, remove, op(11, 12, Request.READ, Response.READ_ACTIVE));
+        assertRejects(NODE, join, remove, op(11, 12, Request.REMOVE, Response.OK));
+    }
+
+    @Test
+    void concurrentQuarantinesCannotBothSucceed() {
+        assertRejects(
+                NODE,
+                op(0, 1, Request.JOIN, Response.OK),
+                op(2, 9, Request.QUARANTINE, Response.OK),
+                op(2, 9, Request.QUARANTINE, Response.OK));
+    }
+
+    @Test
+    void sameRequestIdYieldsSameResponse() {
+        SequentialModel<String, String, String> model = new IdempotencyModel();
+        RecordedOperation<String, String> first = RecordedOperation.of("a", 0, 10, "r", "done");
+        assertAccepts(
+                model,
+                first,
+                RecordedOperation.of("b", 5, 6, "r", "done"),
+                RecordedOperation.indeterminate("c", 7, "r"));
+        assertRejects(model, first, RecordedOperation.of("b", 5, 6, "r", "refused"));
+    }
+}
