@@ -40,7 +40,7 @@ final class CustomerProvisioningService {
     private final Bytes keyDigest;
 
     /**
-     * Creates the example shop service, which sells machines that join the cluster.
+     * Creates a service that adds customers' machines to the cluster.
      *
      * @param fabric throws {@link UnavailableException} while the manager is starting
      */

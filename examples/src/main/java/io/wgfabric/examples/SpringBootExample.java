@@ -21,8 +21,8 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
 /**
- * An example online shop for edge devices that embeds a manager in Spring Boot. It has the same routes as {@link
- * JdkHttpsServerExample}. Spring discovers the library's Jackson module automatically.
+ * Shows how to embed a manager in a Spring Boot application. The application is an online shop with the same routes as
+ * {@link JdkHttpsServerExample}. Spring discovers the library's Jackson module automatically.
  */
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableAutoConfiguration

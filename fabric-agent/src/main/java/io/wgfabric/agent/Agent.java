@@ -168,8 +168,8 @@ public final class Agent implements AutoCloseable {
     }
 
     /**
-     * Returns a peer's endpoint as observed by the main WireGuard interface. Never blocks: a stale value triggers a
-     * refresh for the next call.
+     * Returns a peer's endpoint as last reported by WireGuard. Ignores the temporary interface used in key rotations.
+     * Never blocks: a stale value triggers a refresh for the next call.
      */
     public Optional<Endpoint> observedEndpoint(NodeId node) {
         InterfaceSnapshot last = loop.snapshot();

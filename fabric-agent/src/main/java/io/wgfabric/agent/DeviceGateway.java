@@ -58,7 +58,7 @@ final class DeviceGateway {
     private static final Logger LOGGER = System.getLogger(DeviceGateway.class.getName());
     private static final int KEEPALIVE_SECONDS = 25;
 
-    /** How long it may take to report an agentless client's WireGuard handshake to the managers. */
+    /** The assumed maximum delay until the managers learn of a client's WireGuard handshake. */
     private static final Duration REPORT_LAG = Duration.ofSeconds(5);
 
     /**
@@ -285,7 +285,7 @@ final class DeviceGateway {
         return missingKeys;
     }
 
-    /** Stores the gateway keys fetched from a manager. The next reconcile pass applies them. Thread-safe. */
+    /** Sets the keys for tunnels to agentless clients. The next reconcile pass applies them. Thread-safe. */
     void setKeys(GatewayKeys newKeys) {
         fetched.set(newKeys);
         keysListener.run();

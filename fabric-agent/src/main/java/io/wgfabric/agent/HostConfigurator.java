@@ -42,10 +42,10 @@ final class HostConfigurator implements ReconcileLoop.Host {
 
     private final FirewallAllowRules gatewayExceptions;
 
-    /** The last forwarding configuration that this host partly refused. It is kept to avoid repeated warnings. */
+    /** The forwarding configuration that last caused a warning. It is kept to avoid repeating the warning. */
     private ForwardingConfigurator.@Nullable Config lastRestricted;
 
-    /** The netmap used to compute the cached packet filter settings. The cached access rules also come from it. */
+    /** The cache key for {@link #filterScope} and {@link #rules}. */
     private @Nullable Netmap filterNetmap;
 
     private PacketFilter.@Nullable Config filterScope;
@@ -140,10 +140,12 @@ final class HostConfigurator implements ReconcileLoop.Host {
         ForwardingConfigurator.Config allowed = requested.restrictTo(advertised);
         if (!allowed.equals(requested) && !requested.equals(lastRestricted)) {
             boolean relayingDenied = requested.relays() && !allowed.relays();
-            String target = relayingDenied ? "between other nodes" : "to " + requested.localSubnets();
+            String traffic = relayingDenied
+                    ? "traffic between other nodes"
+                    : "some of the traffic to " + requested.localSubnets();
             LOGGER.log(
                     Level.WARNING,
-                    "Not forwarding all the traffic that the managers requested " + target
+                    "Not forwarding " + traffic
                             + ": this host forwards only for its advertised routes "
                             + settings.advertisedRoutes()
                             + "; add routes with 'fabric peer advertise-routes'");

@@ -42,8 +42,8 @@ final class IdleHeartbeatSuppressor {
     }
 
     /**
-     * Returns whether a periodic task is due or overdue. The task runs on the first heartbeat and then every {@code
-     * period} heartbeats.
+     * Returns whether a new cycle of {@code period} heartbeats has begun. The first heartbeat begins a cycle. Skipped
+     * heartbeats count.
      */
     boolean isPeriodStart(int period) {
         return count % period <= skipped;

@@ -21,7 +21,7 @@ import java.util.Optional;
  * unterminated last line is the result of a crash and is ignored. Thread-safe.
  */
 public final class NetmapFile {
-    /** The minimum denominator in {@link #deltaRatio}, in bytes. It keeps a small file from being rewritten often. */
+    /** Keeps a small netmap file from being rewritten often. A smaller full netmap counts as this size. */
     private static final long MIN_BASE_BYTES = 16 << 10;
 
     private final NodeDataDirectory directory;
@@ -117,10 +117,7 @@ public final class NetmapFile {
         verifiedAtJoin = Map.of(signed, verified);
     }
 
-    /**
-     * Returns the cached result of verifying a netmap during the join. Empty if that netmap differs from {@code
-     * stored}. Always clears the cache.
-     */
+    /** Removes and returns the cached verified netmap. Empty unless {@code stored} was verified at join time. */
     synchronized Optional<VerifiedNetmap> pollVerified(SignedNetmap stored) {
         Optional<VerifiedNetmap> verified = Optional.ofNullable(verifiedAtJoin.get(stored));
         verifiedAtJoin = Map.of();

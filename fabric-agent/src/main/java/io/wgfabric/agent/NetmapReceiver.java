@@ -107,7 +107,7 @@ final class NetmapReceiver implements AutoCloseable {
         return watch.streamCount();
     }
 
-    /** Returns the sequence number of the open netmap stream. The first is 1; 0 means that none is open. */
+    /** Returns the ID of the open netmap stream. IDs count up from 1; 0 means that none is open. */
     long currentStream() {
         return watch.currentStream();
     }
@@ -177,7 +177,8 @@ final class NetmapReceiver implements AutoCloseable {
             } catch (NetmapGapException e) {
                 LOGGER.log(Level.INFO, "Requesting a full netmap: {0}", e.getMessage());
             } catch (CryptoException e) {
-                LOGGER.log(Level.WARNING, "Rejected a netmap and keeping the current one: {0}", e.getMessage());
+                LOGGER.log(
+                        Level.WARNING, "Ignoring an invalid network configuration from a manager: {0}", e.getMessage());
                 client.demoteStreamManager();
             } catch (IOException e) {
                 LOGGER.log(Level.ERROR, e.getMessage());
@@ -196,8 +197,8 @@ final class NetmapReceiver implements AutoCloseable {
         @Override
         public boolean onRejected(String slug, String message, StateVersion asOf) {
             if (asOf.isBefore(netmapStore.latestVersion())) {
-                String format = "Ignoring a manager''s rejection of this node because that manager is out of date"
-                        + " (it has state version {0}; this node has seen {1}): {2}";
+                String format = "Ignoring an error from a manager whose cluster state is out of date: {2}"
+                        + " (the manager is at {0}, but this node has already seen {1})";
                 LOGGER.log(Level.INFO, format, asOf, netmapStore.latestVersion(), message);
                 return false;
             }

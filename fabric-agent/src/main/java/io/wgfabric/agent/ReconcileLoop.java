@@ -143,9 +143,7 @@ final class ReconcileLoop {
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
     }
 
-    /**
-     * Subscribes to changes in the host's links, firewall and gateway keys. A change triggers a reconcile of all peers.
-     */
+    /** Makes local changes trigger a reconcile of all peers. Covers links, the firewall and gateway keys. */
     void watchForChanges() {
         tunnel.onChange(this::onLinkChange);
         host.onChange(this::onLinkChange);
@@ -458,7 +456,7 @@ final class ReconcileLoop {
         }
     }
 
-    /** Stops pinging peers. Also wakes the reconcile loop if it is waiting. Thread-safe. */
+    /** Prepares this loop for shutdown. Stops pinging peers and wakes the loop if it waits. Thread-safe. */
     void stop() {
         prober.close();
         scheduler.wake();

@@ -24,7 +24,7 @@ final class ReconcileScheduler {
     /** The pause after a slow reconcile pass, as a multiple of its duration. Keeps busy agents from hogging the CPU. */
     private static final int THROTTLE_FACTOR = 8;
 
-    /** The value that replaces {@link #THROTTLE_FACTOR} while other nodes wait for this node's changes. */
+    /** The pause after an urgent reconcile pass, as a multiple of its duration. Used while other nodes wait. */
     private static final int URGENT_THROTTLE_FACTOR = 2;
 
     private final AgentClock clock;

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class ReconcileScope {
     private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofSeconds(30);
 
-    /** The allowance for ping traffic, in bytes per peer. A node within this allowance still counts as idle. */
+    /** The maximum traffic per peer at which this node still counts as idle. It leaves room for pings. */
     static final int PING_BYTES = 200;
 
     private final AtomicBoolean fullPassRequested = new AtomicBoolean();
@@ -74,7 +74,7 @@ final class ReconcileScope {
      * @param idle whether the netmap is unchanged and no path needs attention
      */
     record PeerSubset(Netmap evaluated, Netmap reconciled, List<Member> removed, boolean idle) {
-        /** Returns the main interface's public key for each node in the netmap. Includes {@link #removed}. */
+        /** Returns the WireGuard public keys of the netmap's nodes. Includes {@link #removed}; omits spare keys. */
         Set<PublicKey> keys(Netmap netmap) {
             Set<PublicKey> keys = new HashSet<>();
             netmap.members().forEach(member -> keys.add(member.keys().main()));
@@ -134,7 +134,7 @@ final class ReconcileScope {
     }
 
     /**
-     * Returns the peers to reconcile after a netmap or path change. Null means all peers.
+     * Returns the peers whose WireGuard configuration may need an update. Null means all peers.
      *
      * @param selected the nodes whose paths need attention; changed nodes are added to this set
      */

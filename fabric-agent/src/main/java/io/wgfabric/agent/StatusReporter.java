@@ -91,10 +91,7 @@ final class StatusReporter {
     /** Whether heartbeats include per-peer reports. Cleared if an older manager rejects them as invalid. */
     private boolean reportPeers = true;
 
-    /**
-     * The monitoring work that a manager has assigned to this node. It lists subnets and agentless clients. Null if
-     * there is none.
-     */
+    /** The subnets and agentless clients that a manager told this node to monitor. Null if there are none. */
     private HeartbeatResponse.@Nullable MonitoringAssignment duty;
 
     private boolean warnedUnreachable;
@@ -131,7 +128,7 @@ final class StatusReporter {
                 executor.scheduleWithFixedDelay(() -> runHeartbeat(true), 0, period, TimeUnit.MILLISECONDS);
     }
 
-    /** Sends a heartbeat if this node is idle. The newly connected manager may not have received one yet. */
+    /** Handles a new connection to a manager. Sends a heartbeat now if heartbeats are being skipped. */
     void onStreamOpened() {
         executor.execute(() -> {
             if (suppressor.isIdle()) {
@@ -267,7 +264,7 @@ final class StatusReporter {
         return self != null && self.endpoints().reflexive() == null && duty == null && !gateway.isMissingKeys();
     }
 
-    /** Returns a heartbeat for detecting status changes. It omits the counters and ages, which change constantly. */
+    /** Builds a heartbeat without the constantly changing counters and ages. Used to detect status changes. */
     private Heartbeat stableStatus() {
         ReconcileStatus current = status;
         List<TunnelReport> relayed = current.stats().reports().stream()

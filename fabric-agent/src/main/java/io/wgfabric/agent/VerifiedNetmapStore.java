@@ -34,8 +34,8 @@ public final class VerifiedNetmapStore {
     private final NetmapVerifier verifier;
 
     /**
-     * The size ratio of stored deltas to the full netmap that triggers a full download. It is {@link #MAX_GROWTH} plus
-     * jitter, so that nodes do not all download at the same time.
+     * This node's randomized value of the delta size limit, {@link #MAX_GROWTH}. The jitter keeps nodes from all
+     * downloading a full netmap at the same time.
      */
     private final double maxGrowth = MAX_GROWTH + ThreadLocalRandom.current().nextDouble();
 

@@ -78,7 +78,6 @@ class KeyRotationCrashTest {
         assertTrue(rotations > SEEDS, "too few rotations: " + rotations);
     }
 
-    /** The agent state that survives a crash. It is held on disk and in the kernel. */
     private static final class SimulatedAgent {
         final NodeId id;
         final Address address;

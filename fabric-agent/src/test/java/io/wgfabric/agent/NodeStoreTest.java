@@ -117,8 +117,8 @@ class NodeStoreTest {
     }
 
     /**
-     * Tests that erasing empties a directory that cannot be deleted. A path that ends in a dot cannot be removed, just
-     * like a mount point (rmdir(2): EINVAL and EBUSY).
+     * Simulates a data directory that is a mount point. A path that ends in a dot cannot be removed either (rmdir(2):
+     * EINVAL and EBUSY).
      */
     @Test
     void undeletableDirectoryIsLeftEmpty() throws IOException {

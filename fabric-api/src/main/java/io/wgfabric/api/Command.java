@@ -134,8 +134,8 @@ public sealed interface Command {
     }
 
     /**
-     * Adds an API credential (operator) with a unique ID and name. Managers store only a hash of its secret, which the
-     * caller generates.
+     * Adds an API account with a unique ID and name. Managers store only a hash of its secret, which the caller
+     * generates.
      */
     record CreateOperator(Operator operator) implements Command {
         public CreateOperator {
@@ -216,8 +216,8 @@ public sealed interface Command {
     }
 
     /**
-     * Resets the cluster's stored time to match the managers' clocks. This may move it backward. Anything that a wrong
-     * clock dated in the future is moved to the present and keeps its duration.
+     * Corrects the cluster-wide clock that is used for expiry. It is set to match the managers' clocks and may move
+     * backward. Anything that a wrong clock dated in the future is moved to the present and keeps its duration.
      */
     record SetTime() implements Command {}
 

@@ -32,7 +32,7 @@ public interface FabricView {
     /** Returns the latest timestamp of any applied command. The replicated state has no other clock. */
     Instant time();
 
-    /** Returns the cluster, or empty before bootstrap. */
+    /** Returns the cluster's identity and settings. Empty before bootstrap. */
     Optional<Cluster> cluster();
 
     /** Returns the version of this state. The epoch is 0 before bootstrap. */
@@ -114,7 +114,7 @@ public interface FabricView {
     List<AuditEntry> audit();
 
     /**
-     * Returns the audit log of routine changes, oldest first. Routine changes are automatic or made by nodes
+     * Returns the audit log of non-administrative changes, oldest first. These changes are automatic or made by nodes
      * themselves. This log is a separate hash chain of {@code Limits.MAX_ROUTINE_AUDIT_ENTRIES} entries, so that a busy
      * node cannot evict administrative entries.
      */

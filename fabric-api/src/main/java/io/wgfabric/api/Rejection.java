@@ -35,8 +35,8 @@ public record Rejection(Reason reason, String message) {
         /** A manager's software is too old for the command or the cluster. Upgrade that manager. */
         LEVEL_TOO_LOW("level-too-low", Category.CONFLICT),
         /**
-         * The command was built for an outdated manager list or encryption key. This is the key that encrypts the
-         * cluster's secrets. Retry with a new command.
+         * The command conflicts with a concurrent change to the cluster's encryption keys. A change to the set of
+         * managers during a key rotation has the same effect. Retry with a new command.
          */
         SEALING_OUTDATED("sealing-outdated", Category.CONFLICT),
         /**
@@ -50,7 +50,7 @@ public record Rejection(Reason reason, String message) {
          */
         SIGNING_KEY_OUTDATED("signing-key-outdated", Category.CONFLICT),
         OPERATOR_UNKNOWN("operator-unknown", Category.NOT_FOUND),
-        /** An API credential (operator) with this ID or name already exists. */
+        /** An API account with this ID or name already exists. */
         OPERATOR_EXISTS("operator-exists", Category.CONFLICT),
         LAST_ADMIN("last-admin", Category.CONFLICT),
         NOT_ALLOWED("not-allowed", Category.DENIED),

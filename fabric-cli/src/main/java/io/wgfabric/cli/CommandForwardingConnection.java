@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 final class CommandForwardingConnection implements AutoCloseable {
     static final int MAX_TEXT_LENGTH = 32 << 10;
 
-    /** Separates the fields of a {@code COMMAND} frame. Program arguments cannot contain it. */
+    /** The delimiter for sending a command line as one string. Program arguments cannot contain it. */
     static final String SEPARATOR = "\0";
 
     enum FrameType {

@@ -114,7 +114,8 @@ final class CommandForwardingServer implements AutoCloseable {
         } catch (IOException e) {
             LOGGER.log(
                     Level.DEBUG,
-                    "Stopped accepting forwarded CLI commands; each will start its own JVM: {0}",
+                    "This node can no longer run 'fabric' commands in its own process;"
+                            + " they still work, but start more slowly: {0}",
                     e.toString());
             close();
         }
@@ -182,7 +183,7 @@ final class CommandForwardingServer implements AutoCloseable {
                         && List.of(argument.auxiliaryTypes()).contains(Path.class));
     }
 
-    /** The terminal of the CLI process that delegated a command. */
+    /** A proxy for the terminal of a connected CLI process. */
     private static final class RemoteTerminal extends Terminal {
         private final CommandForwardingConnection client;
 

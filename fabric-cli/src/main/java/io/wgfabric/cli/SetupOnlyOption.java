@@ -2,7 +2,7 @@ package io.wgfabric.cli;
 
 import picocli.CommandLine.Option;
 
-/** The {@code --setup-only} option. It sets up a node without running it, for example for systemd to start. */
+/** A CLI option to configure a node without starting it. A service manager such as systemd starts it later. */
 final class SetupOnlyOption {
     @Option(
             names = "--setup-only",

@@ -8,7 +8,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** Tests that the partial command tree built for one command line behaves like the full tree. */
+/** Tests that loading subcommands lazily does not change the CLI's behavior. */
 class CommandTreeTest {
 
     private static void collect(CommandLine command, List<String> path, List<List<String>> paths) {

@@ -93,7 +93,7 @@ public final class EmbeddedManager implements AutoCloseable {
     private volatile @Nullable RestService service;
     private volatile @Nullable EmbeddedFabric fabric;
 
-    /** Whether this manager still needs a cluster. False while a bootstrap or join is in progress. */
+    /** Whether this manager has yet to start creating or joining a cluster. */
     private volatile boolean uninitialized;
 
     private volatile boolean closed;
@@ -132,7 +132,7 @@ public final class EmbeddedManager implements AutoCloseable {
         return tls;
     }
 
-    /** Returns the address on which the application's server must listen. */
+    /** Returns the bind address for the HTTP server of the application that embeds this manager. */
     public InetSocketAddress address() {
         return new InetSocketAddress(settings.bind(), settings.port());
     }
@@ -271,8 +271,9 @@ public final class EmbeddedManager implements AutoCloseable {
         throw new IOException(
                 problems.isEmpty()
                         ? "waiting for " + members.get(0) + " to bootstrap the cluster"
-                        : "cannot join or bootstrap a cluster yet: no member has offered one to join,"
-                                + " and bootstrapping requires all members to agree; " + String.join("; ", problems));
+                        : "cannot join or create a cluster yet: no other configured manager has offered a join token,"
+                                + " and creating a cluster requires all of them to agree; "
+                                + String.join("; ", problems));
     }
 
     private void setUninitialized(boolean value) {

@@ -55,7 +55,7 @@ class EmbeddedManagerTest {
     private static final String SECRET = "0123456789abcdef".repeat(2);
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    /** The address prefix of a random loopback subnet. It lets test runs execute in parallel. */
+    /** The first three octets of this test's loopback addresses. The third is random, to allow parallel runs. */
     private final String network = "127.78." + ThreadLocalRandom.current().nextInt(256) + ".";
 
     private final List<String> allMembers = List.of(network + 1, network + 2, network + 3);

@@ -93,7 +93,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     /** Cleans up after an interface that no longer exists. */
     abstract void cleanUp(String name);
 
-    /** Waits until WireGuard has noticed that the link is up. */
+    /** Waits until a WireGuard interface is ready after {@code ip link set up}. */
     abstract void awaitUp(String name);
 
     /** Binds the WireGuard listen port. Returns false if the port is in use. */
@@ -220,8 +220,8 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     }
 
     /**
-     * Returns the next batch of changes, beginning at {@code start}. A batch can be sent to WireGuard or {@code ip} in
-     * one call.
+     * Returns consecutive changes of the given class, beginning at index {@code start}. The result is limited to what
+     * one call to WireGuard or {@code ip} can apply.
      */
     static <T extends WireGuardChange> List<T> nextBatch(List<WireGuardChange> changes, int start, Class<T> type) {
         int slot = changes.get(start).slot();

@@ -38,7 +38,7 @@ public final class ControlPlaneClient {
     /** How long a call is retried while managers are temporarily unable to commit. Longer than an election takes. */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(6);
 
-    /** How long to retry a one-time API call. A user or program waits for such a call, and nothing repeats it later. */
+    /** The time limit for retries in {@link #callWithLongRetry}. Nothing repeats such a call later. */
     private static final Duration LONG_RETRY_TIMEOUT = Duration.ofMinutes(1);
 
     /**
@@ -63,7 +63,7 @@ public final class ControlPlaneClient {
     /** The manager that served the latest {@link #openStream}, or empty before the first call. */
     private volatile String streamManager = "";
 
-    /** The number of requests that failed in {@link #sendToSecondary}. Each failure moves on to the next manager. */
+    /** An offset into the list of fallback managers. Each failure in {@link #sendToSecondary} increments it. */
     private final AtomicInteger secondaryFailures = new AtomicInteger();
 
     /**

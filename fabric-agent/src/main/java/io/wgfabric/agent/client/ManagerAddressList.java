@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The manager addresses ({@code HOST:PORT}) to try, starting with the last one that responded. Thread-safe. */
 final class ManagerAddressList {
-    /** How long a manager's overlay address is tried first. Afterwards, underlay addresses come first again. */
+    /** The time for which a manager's overlay address stays preferred over the underlay addresses. */
     private static final Duration OVERLAY_PREFERENCE_TTL = Duration.ofMinutes(1);
 
     private volatile List<String> underlay;

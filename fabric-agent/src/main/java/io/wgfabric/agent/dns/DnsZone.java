@@ -136,8 +136,8 @@ final class DnsZone {
     }
 
     /**
-     * Returns the DNS servers of the hub nodes. They know the nodes missing from a spoke's netmap. Empty except on a
-     * spoke.
+     * Returns the DNS servers to ask about nodes missing from this node's netmap. They run on the hubs of a
+     * hub-and-spoke topology. Empty except on a spoke.
      */
     List<Endpoint> hubs() {
         return netmap.spoke() == null

@@ -33,8 +33,8 @@ public final class ForwardingConfigurator {
     private static final String TABLE = "wgfabric";
 
     /**
-     * The nftables comment that marks host-wide IP forwarding as enabled by the agent. It is attached to the rule that
-     * blocks non-overlay forwarding.
+     * The comment text on the nftables rule that blocks non-overlay forwarding. Its presence shows that the agent
+     * enabled host-wide IP forwarding.
      */
     private static final String GUARD_MARKER = "for the fabric alone: ";
 

@@ -16,10 +16,7 @@ import java.util.Objects;
  * handshake ages between reports. Not thread-safe.
  */
 public final class PeerReportSampler {
-    /**
-     * The number of heartbeats over which the peer status reports are spread. A cycle takes longer if there are too
-     * many peers.
-     */
+    /** The number of heartbeats needed to report every peer's status once. Very many peers need more. */
     static final int HEARTBEATS_PER_CYCLE = 4;
 
     private Map<NodeId, TunnelReport> reported = new HashMap<>();

@@ -38,15 +38,15 @@ public final class PathSelector {
     /** How long the responding node delays its handshake in NAT hole punching. The initiator goes first. */
     static final Duration HEAD_START = Duration.ofMillis(300);
 
-    /** The delay from a direct handshake to the decision to use the direct path. Both peers apply the same delay. */
+    /** How long both peers keep using the relay after a direct handshake. {@link #SWITCH_GRACE} is added. */
     static final Duration SWITCH_DELAY = Duration.ofMillis(250);
 
     /** The delay before switching from a relay to a direct path. It gives the other peer time to get ready. */
     static final Duration SWITCH_GRACE = Duration.ofMillis(150);
 
     /**
-     * The delay before removing a WireGuard peer. It leaves time to notify the peer that this node is abandoning the
-     * direct path.
+     * The time allowed for sending a last message to a peer before its WireGuard entry is removed. The message says
+     * that this node is abandoning the direct path.
      */
     private static final Duration SIGNAL_FLUSH_DELAY = Duration.ofMillis(50);
 
@@ -246,8 +246,8 @@ public final class PathSelector {
     }
 
     /**
-     * Returns how long to wait before applying the selected network paths. The delay lets both peers switch at the same
-     * time. WireGuard accepts a node's packets on only one path, so packets are lost while only one end has switched.
+     * Returns the time left until this node should switch between a relay and a direct connection. Both peers must
+     * switch together: WireGuard accepts a node's packets on only one path, so packets are lost in between.
      */
     public Duration untilSwitch(Instant now) {
         Duration remaining = switchAt == null ? Duration.ZERO : Duration.between(now, switchAt);

@@ -30,8 +30,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single run of {@link PathSelector}. It chooses a direct or relayed path to each peer that it checks. The
- * non-private fields hold its results. Not thread-safe.
+ * Chooses between a direct and a relayed connection for each peer. {@link PathSelector} creates one instance per run.
+ * The non-private fields hold the results. Not thread-safe.
  */
 final class PeerPathEvaluation {
     /** How long to wait for a direct WireGuard session before using a relay. A larger mesh adds time per node. */
@@ -52,7 +52,7 @@ final class PeerPathEvaluation {
 
     private static final Duration FAST_RETRY_PERIOD = Duration.ofMinutes(3);
 
-    /** The maximum number of relays to monitor, regardless of the number of hubs. */
+    /** The maximum number of relays that this node monitors for failure. */
     private static final int MAX_MONITORED_RELAYS = 4;
 
     private static final Duration MONITOR_INTERVAL = Duration.ofSeconds(2);
@@ -203,8 +203,8 @@ final class PeerPathEvaluation {
     }
 
     /**
-     * Chooses a direct or relayed path to a peer that is reachable without NAT hole punching. The path is direct unless
-     * there is no session. Two former spokes poll quickly at first, so that both leave their hub at the same time.
+     * Chooses how to connect to a peer when no NAT hole punching is needed. The path is direct unless there is no
+     * session. Two former spokes poll quickly at first, so that both leave their hub at the same time.
      */
     private PeerPath selectReachablePath(Member peer, PeerPathState state, SessionState session) {
         if (state.attemptStart.equals(Instant.MIN)) {

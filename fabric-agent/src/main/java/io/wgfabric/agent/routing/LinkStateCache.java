@@ -14,7 +14,7 @@ public final class LinkStateCache {
     /** The maximum age of the cached interface state, in case {@link LinkMonitor} misses a change. */
     public static final long MAX_AGE_NANOS = Duration.ofMinutes(5).toNanos();
 
-    /** The number of reads before {@link LinkMonitor} starts. Short-lived CLI commands never reach this number. */
+    /** Delays starting {@link LinkMonitor} until this many cache lookups. Short CLI commands make fewer. */
     private static final int READS_BEFORE_MONITORING = 3;
 
     private final Iproute2Client iproute;

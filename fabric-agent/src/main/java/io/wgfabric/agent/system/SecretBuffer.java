@@ -34,7 +34,7 @@ public final class SecretBuffer {
         length += count;
     }
 
-    /** Appends non-secret text. */
+    /** Appends ASCII text. Do not pass a secret, because a string cannot be wiped. */
     public SecretBuffer append(String text) {
         byte[] ascii = text.getBytes(StandardCharsets.US_ASCII);
         append(ascii, ascii.length);

@@ -33,7 +33,7 @@ public final class EndpointDiscovery {
         observations.put(manager, endpoint);
     }
 
-    /** Keeps only the given managers' reports of this node's public endpoint. */
+    /** Discards the answers from managers that are not in the given list. */
     public void retain(List<String> managers) {
         observations.keySet().retainAll(managers);
     }

@@ -22,7 +22,6 @@ public final class LocalNetworkMonitor {
     private static final Path IPV4_SYSCTL = Path.of("/proc/sys/net/ipv4/conf");
     private static final Path IPV6_SYSCTL = Path.of("/proc/sys/net/ipv6/conf");
 
-    /** The number of nodes examined per route leak check. A leak is traffic that bypasses the overlay. */
     private static final int LEAK_CHECK_BATCH = 4;
 
     private final @Nullable String interfaceName;

@@ -155,7 +155,7 @@ public final class HandshakePacer {
         return entry != null && entry.lastHandshake() == null;
     }
 
-    /** Returns whether any first handshake is still queued or has retries left. */
+    /** Returns whether a WireGuard handshake with a new peer remains to be started or retried. */
     public boolean isWaiting() {
         return hasQueued || attempts.values().stream().anyMatch(attempt -> attempt.number() < RETRY_DELAYS.size());
     }

@@ -14,7 +14,7 @@ public record InterfaceKeyAndPort(PrivateKey privateKey, int listenPort, boolean
         }
     }
 
-    /** Creates an instance with {@code force} set to false. The key is installed only once no peer uses the old one. */
+    /** Creates settings that replace the private key only once no peer uses the old key. */
     public InterfaceKeyAndPort(PrivateKey privateKey, int listenPort) {
         this(privateKey, listenPort, false);
     }

@@ -5,9 +5,7 @@ import java.util.Set;
 
 /** The observed state of this node's WireGuard interfaces. The spare exists only during a key rotation. */
 public record ObservedWireGuardState(ObservedInterface main, ObservedInterface spare) {
-    /**
-     * The index of the main WireGuard interface. It always exists, and carries all traffic except during key rotations.
-     */
+    /** Identifies the node's permanent WireGuard interface. It carries all traffic except during key rotations. */
     public static final int MAIN = 0;
 
     /** The index of the node's second (spare) WireGuard interface. It exists only during a key rotation. */

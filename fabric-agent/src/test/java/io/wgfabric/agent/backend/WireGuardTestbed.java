@@ -156,7 +156,6 @@ public final class WireGuardTestbed implements AutoCloseable {
                 desired.addresses(), desired.pools(), List.of(), Set.of(), ports, Set.of(), Set.of(), false);
     }
 
-    /** Selects the WireGuard interface for traffic between two nodes. The default is the main interface. */
     void setPairSlot(Node first, Node second, int slot) {
         pairSlots.put(pairKey(first, second), slot);
     }

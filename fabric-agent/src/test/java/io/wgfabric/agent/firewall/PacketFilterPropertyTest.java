@@ -205,7 +205,7 @@ class PacketFilterPropertyTest {
             return response.toString();
         }
 
-        /** Returns whether the connection attempt passed the packet filter. If so, the closed port refuses it. */
+        /** Returns whether the target port refused the connection. A refusal shows that the filter let it through. */
         private static boolean isRefused(SocketChannel channel) throws IOException {
             try (channel) {
                 return channel.finishConnect();

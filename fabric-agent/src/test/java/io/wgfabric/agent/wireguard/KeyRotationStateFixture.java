@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stages of a key rotation test. Each defines the desired WireGuard state of a node and its peer. The keys are the
+ * Test WireGuard configurations for each stage of a key rotation. Each covers a node and its peer. The keys are the
  * same in every process.
  */
 public enum KeyRotationStateFixture {

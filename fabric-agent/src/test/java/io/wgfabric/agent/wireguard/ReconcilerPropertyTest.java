@@ -256,9 +256,6 @@ class ReconcilerPropertyTest {
         }
     }
 
-    /**
-     * Asserts that an obsolete WireGuard interface is still in use. A cluster member must have a live session on it.
-     */
     private static void assertSpareIsDraining(
             DesiredWireGuardState desired, ObservedInterface slot, Instant now, String context) {
         assertTrue(slot.peers().values().stream().anyMatch(entry -> entry.isLive(now)), context);

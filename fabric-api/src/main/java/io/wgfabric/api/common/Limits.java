@@ -40,8 +40,8 @@ public final class Limits {
     /** The maximum number of audit entries in the state. Older entries survive only in exports. */
     public static final int MAX_AUDIT_ENTRIES = 10_000;
     /**
-     * The maximum number of audit entries kept for routine commands. These are automatic commands and updates that
-     * nodes make to themselves.
+     * The maximum number of audit log entries kept for non-administrative changes. These changes are automatic or made
+     * by nodes themselves.
      */
     public static final int MAX_ROUTINE_AUDIT_ENTRIES = 2_000;
     /** The delay before the address of a removed node can be allocated to another node. */
@@ -52,7 +52,7 @@ public final class Limits {
     public static final Duration MIN_EPHEMERAL_GRACE = Duration.ofSeconds(15);
     /** The longest configurable time for which an ephemeral node can be offline before it is removed. */
     public static final Duration MAX_EPHEMERAL_GRACE = Duration.ofDays(30);
-    /** The maximum duration of a quarantine that has an expiry. */
+    /** The longest configurable time for isolating a node from the network. Indefinite quarantines are exempt. */
     public static final Duration MAX_QUARANTINE_DURATION = Duration.ofDays(366);
     /** The maximum number of records of removed nodes. The oldest are evicted. */
     public static final int MAX_TOMBSTONES = 1_000;
@@ -62,8 +62,8 @@ public final class Limits {
     /** The maximum number of address reservations in a cluster. */
     public static final int MAX_RESERVATIONS = 100_000;
     /**
-     * The number of released addresses above which they are reused. They then take precedence over never-used
-     * addresses.
+     * The size limit for the backlog of released IP addresses. Above it, released addresses are allocated in preference
+     * to never-used ones.
      */
     public static final int ADDRESS_REUSE_THRESHOLD = 100_000;
     /** The maximum number of subnet routes that a node can advertise. */
@@ -82,7 +82,7 @@ public final class Limits {
     public static final int MAX_POLICY_RULES = 1_000;
     /** The maximum number of tests (assertions about allowed and denied traffic) in an access policy. */
     public static final int MAX_POLICY_TESTS = 200;
-    /** The maximum number of selectors in the rules of an access policy, after groups are expanded. */
+    /** The maximum number of sources and destinations in an access policy's rules. Groups are expanded first. */
     public static final int MAX_POLICY_SELECTORS = 10_000;
     /** The maximum number of retained access policy versions, including the active one. */
     public static final int MAX_POLICY_VERSIONS = 10;
@@ -90,7 +90,7 @@ public final class Limits {
     /** The maximum number of custom DNS records. */
     public static final int MAX_DNS_RECORDS = 1_000;
 
-    /** The maximum number of private domains with upstream DNS servers. */
+    /** The maximum number of private DNS domains for which queries can be forwarded. */
     public static final int MAX_DNS_UPSTREAMS = 16;
 
     /** The maximum number of agentless devices in a cluster. Every gateway has a WireGuard peer entry for each. */

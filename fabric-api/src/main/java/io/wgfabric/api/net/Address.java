@@ -114,7 +114,6 @@ public final class Address implements Comparable<Address> {
         return step(-1, (byte) -1);
     }
 
-    /** Adds 1 or -1 to this address. A byte that becomes {@code carryValue} carries into the one before it. */
     private Address step(int delta, byte carryValue) {
         byte[] result = bytes.clone();
         for (int i = result.length - 1; i >= 0; i--) {

@@ -32,17 +32,15 @@ public record ManagerEndpoints(
         checkHostPort(api);
         checkHostPort(replication);
         if (level != null && level < 1) {
-            throw new IllegalArgumentException("manager's feature level must be at least 1");
+            throw new IllegalArgumentException(
+                    "a manager's feature level (cluster protocol version) must be at least 1");
         }
         if (key != null && key.length() != KEY_BYTES) {
             throw new IllegalArgumentException("manager public key must be " + KEY_BYTES + " bytes");
         }
     }
 
-    /**
-     * Creates a manager's endpoints with the lowest compatibility version. Such a manager supports only the commands of
-     * the first release.
-     */
+    /** Creates the endpoints of a manager that supports only the first release's commands. */
     public ManagerEndpoints(String api, String replication) {
         this(api, replication, null, null);
     }

@@ -14,8 +14,8 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manager, peer or device as recorded in the replicated state. Presence (online or offline) is not part of this
- * record.
+ * A machine in the cluster, as recorded in the replicated state. It is a manager, a peer or a WireGuard client without
+ * an agent (a device). Presence (online or offline) is not part of this record.
  */
 public record Node(
         NodeId id,

@@ -40,12 +40,11 @@ public record NodePublicKeys(
     public void requireValidForAgent(Role role) {
         if (role == Role.DEVICE) {
             throw new IllegalArgumentException(
-                    "cannot join an agent with the device role, because devices run WireGuard"
-                            + " without an agent; open the token's link or use 'fabric device add'");
+                    "the role 'device' is for WireGuard clients without an agent, such as phones; to add one,"
+                            + " run 'fabric device add', or open the link that 'fabric token create' printed");
         }
         if (main.equals(spare)) {
-            throw new IllegalArgumentException(
-                    "a node's main and spare interfaces must use different keys (WireGuard public keys)");
+            throw new IllegalArgumentException("a node's two WireGuard interfaces must have different public keys");
         }
     }
 

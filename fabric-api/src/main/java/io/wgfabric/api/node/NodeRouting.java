@@ -41,10 +41,7 @@ public record NodeRouting(
         }
     }
 
-    /**
-     * Creates routing settings without failover or gateway state. The node is the active router for all approved
-     * routes.
-     */
+    /** Creates routing settings in which all approved routes are active. The other components are null. */
     public NodeRouting(@Nullable Boolean hub, List<Prefix> offered, List<Prefix> approved) {
         this(hub, offered, approved, null, null, null);
     }
@@ -59,10 +56,7 @@ public record NodeRouting(
                         .toList();
     }
 
-    /**
-     * Returns a copy with this node's failover role for a subnet changed. The node becomes the active router if {@code
-     * active} is true, and a standby otherwise.
-     */
+    /** Returns a copy that makes this node the active or standby router for a subnet. */
     public NodeRouting withActiveRoute(Prefix route, boolean active) {
         List<Prefix> activeBefore = activeRoutes();
         List<Prefix> standbyRoutes = approved.stream()

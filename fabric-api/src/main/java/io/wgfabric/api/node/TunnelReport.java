@@ -23,8 +23,8 @@ public record TunnelReport(
     private static final long MAX_SECONDS = 1_000_000_000L;
 
     private static final String FORMAT_ERROR =
-            "invalid tunnel report: expected a peer's node ID followed by the handshake age"
-                    + " in seconds, '-' (no handshake) or 'via RELAY_ID', e.g. 'n-0123456789abc 12'";
+            "invalid tunnel report: expected 'PEER_ID SECONDS' (time since the last handshake),"
+                    + " 'PEER_ID -' (no handshake) or 'PEER_ID via RELAY_ID' (relayed)";
 
     public TunnelReport {
         Objects.requireNonNull(other);

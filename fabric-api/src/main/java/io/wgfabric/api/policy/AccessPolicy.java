@@ -120,7 +120,7 @@ public record AccessPolicy(
                         selectorCount, Limits.MAX_POLICY_SELECTORS));
     }
 
-    /** Returns all selectors that appear in the rules, tests and groups. */
+    /** Returns every traffic source and destination named in this policy. Covers rules, tests and groups. */
     public Stream<PolicySelector> selectors() {
         return Stream.of(
                         rules.stream().flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream())),

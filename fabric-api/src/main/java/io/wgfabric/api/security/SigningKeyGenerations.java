@@ -14,15 +14,14 @@ import java.util.Objects;
  * @param since when any of these last changed
  */
 public record SigningKeyGenerations(int oldest, int used, int newest, Instant since) {
-    /** The version numbers of a signing key that has never been rotated. */
+    /** The state before the first rotation of a signing key. */
     public static final SigningKeyGenerations INITIAL = new SigningKeyGenerations(1, 1, 1, Instant.EPOCH);
 
     public SigningKeyGenerations {
         Objects.requireNonNull(since);
         if (oldest < 1 || used < oldest || newest < used || newest > oldest + 1) {
-            throw new IllegalArgumentException(
-                    "invalid signing key versions: expected 1 <= oldest <= used <= newest <= oldest + 1,"
-                            + " but got oldest=" + oldest + ", used=" + used + ", newest=" + newest);
+            throw new IllegalArgumentException("invalid signing key versions (oldest " + oldest + ", active " + used
+                    + ", newest " + newest + "): they must be positive, in that order, and at most 1 apart");
         }
     }
 

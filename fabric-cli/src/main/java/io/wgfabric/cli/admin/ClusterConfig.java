@@ -53,7 +53,7 @@ public record ClusterConfig(
         @Nullable SortedMap<String, String> operators,
         @Nullable JsonNode policy,
         @Nullable JsonNode signIn) {
-    /** The value that removes a setting in the configuration file. An empty value is rejected as a likely mistake. */
+    /** The YAML value that turns off a cluster setting. An empty value is rejected as a likely mistake. */
     static final JsonNode NONE = StringNode.valueOf("none");
 
     private static final long MAX_BYTES = 2 << 20;

@@ -11,12 +11,11 @@ import io.wgfabric.manager.client.ManagerResponse;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
-/**
- * Implements the {@code fabric time} command. It manages the cluster-wide clock by which tokens and quarantines expire.
- */
+/** The CLI command that shows or corrects the cluster-wide clock. Tokens and quarantines expire by that clock. */
 @Command(
         name = "time",
-        description = "Show or correct the cluster-wide clock by which tokens and quarantines expire.",
+        description =
+                "Show or correct the cluster's clock, which decides when join tokens and other time limits expire.",
         footer = {"  fabric time show", "  fabric time set"})
 @LazySubcommands({ClusterTimeCommand.ShowCommand.class, ClusterTimeCommand.SetCommand.class})
 public final class ClusterTimeCommand {
@@ -47,8 +46,8 @@ public final class ClusterTimeCommand {
             name = "set",
             description = {
                 "Reset the time stored in the cluster state to match the managers' clocks.",
-                "Tokens and quarantines that start in the future because of a wrong clock start now instead,"
-                        + " and keep their duration. Requires the admin role."
+                "If a join token or a node's quarantine (temporary isolation) has a start time in the future,"
+                        + " that time is reset to now and the duration stays the same. Requires the admin role."
             },
             footer = "  fabric time set")
     static final class SetCommand extends AbstractApiCommand {

@@ -89,8 +89,8 @@ final class ConfigChangePlan {
     }
 
     /**
-     * Returns the new access policy for testing before any change is applied. Null if there is none or if node tags
-     * must change first.
+     * Returns the new access policy if its tests can run before this plan is applied. Null if there is none or if node
+     * tags must change first.
      */
     @Nullable AccessPolicy testablePolicy() {
         return testablePolicy;

@@ -91,7 +91,8 @@ public final class DeviceCommand {
 
         @Option(
                 names = "--use-exit-node",
-                description = "Route all of the device's traffic through the gateways, which must be exit nodes.")
+                description = "Send the device's internet traffic through the tunnel too. The nodes that it"
+                        + " connects to (see 'fabric device gateways') must be exit nodes.")
         private boolean useExitNode;
 
         @Option(

@@ -90,9 +90,9 @@ public final class SigningKeyCommand {
 
     @Command(
             name = "retire",
-            description = "Stop trusting the old signing key now, which finishes its rotation. With"
-                    + " --yes, proceed even if this locks out nodes that still have a "
-                    + "certificate from the old CA.",
+            description = "Stop trusting the old signing key now, which finishes its rotation. Retiring the CA key"
+                    + " locks out nodes that have not renewed their certificates yet;"
+                    + " if there are any, --yes is required.",
             footer = {"  fabric key retire token", "  fabric key retire ca --yes"})
     static final class RetireCommand extends AbstractApiCommand {
         @Parameters(

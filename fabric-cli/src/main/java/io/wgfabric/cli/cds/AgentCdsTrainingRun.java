@@ -62,8 +62,8 @@ final class AgentCdsTrainingRun {
             // Joining a second peer sends a netmap update to the first.
             var unused = join(directory.resolve("p2"), token);
             if (!backend.configured.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                throw new IOException(
-                        "agent " + agent.identity().name() + " timed out waiting for a netmap with the second peer");
+                throw new IOException("agent " + agent.identity().name()
+                        + " timed out waiting to configure a tunnel to a newly joined peer");
             }
         }
         exerciseSystemApis();
@@ -113,7 +113,7 @@ final class AgentCdsTrainingRun {
 
     /** A fake WireGuard backend that reports no interfaces. This makes the agent reapply its full configuration. */
     private static final class FakeBackend implements WireGuardBackend {
-        /** A latch that waits for the agent to apply two configurations. The second one adds a peer. */
+        /** Counts down when the agent applies a WireGuard configuration. The second configuration adds a peer. */
         private final CountDownLatch configured = new CountDownLatch(2);
 
         private int maxPeers = -1;

@@ -102,7 +102,7 @@ final class ManagerHealthChecks {
             return report.clockOffset().abs().compareTo(CLOCK_SKEW_LIMIT) < 0
                     ? failed(
                             "manager",
-                            message + ", although that manager's clock agrees with this host's",
+                            message + "; clock skew between that host and this one is not the cause",
                             "restart that manager to renew the certificate")
                     : failed(
                             "manager",
@@ -161,8 +161,9 @@ final class ManagerHealthChecks {
             }
         }
         if (clusterLead.compareTo(ClusterClock.MAX_SKEW) > 0) {
-            String message = "the cluster time is " + formatSkew(clusterLead)
-                    + " ahead of the managers' clocks, so tokens and quarantines do not expire";
+            String message = "the time stored in the cluster state is " + formatSkew(clusterLead)
+                    + " ahead of the managers' clocks; until they catch up, join tokens and other time limits"
+                    + " do not expire";
             findings.add(failed("time", message, "if the clocks are correct, run 'fabric time set'"));
         }
         return findings;
@@ -271,6 +272,7 @@ final class ManagerHealthChecks {
 
     static DiagnosticResult unreachableThroughVpn(ManagerReport report, String tunnel) {
         String message = "no response from " + report.address() + ", which is routed through the tunnel " + tunnel;
-        return failed("manager", message, "allow this traffic in that VPN, or exclude the managers' addresses from it");
+        String remedy = "configure the VPN on " + tunnel + " to allow traffic to the managers, or not to route it";
+        return failed("manager", message, remedy);
     }
 }

@@ -100,6 +100,6 @@ final class NodeConnectivityChecks {
                 + " through firewalls, or set up a relay that both nodes can reach with 'fabric node hub'";
         return handshakeAge <= MAX_SESSION_SECONDS
                 ? ok("pair", direction + " is direct, last handshake " + handshakeAge + " s ago")
-                : failed("pair", direction + " has no WireGuard session", remedy);
+                : failed("pair", "the tunnel from " + direction + " has no recent WireGuard handshake", remedy);
     }
 }

@@ -14,10 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class NodeHealthChecks {
     private static final String CERTIFICATE_CHECK = "certificate";
 
-    /**
-     * The divisor of a certificate's lifetime that determines when renewal is overdue. Renewal normally happens when
-     * 1/3 remains, and is overdue below 1/4.
-     */
+    /** Certificate renewal is overdue when less than 1/4 of the lifetime remains. It normally happens at 1/3. */
     private static final int OVERDUE_DIVISOR = 4;
 
     /** WireGuard's overhead per packet over IPv4, in bytes: 20 for IPv4, 8 for UDP and 32 for WireGuard. */
@@ -59,7 +56,7 @@ final class NodeHealthChecks {
      */
     static DiagnosticResult checkCertificate(
             Instant notBefore, Instant notAfter, Instant now, @Nullable Duration clockOffset, String startCommand) {
-        String renew = "start the node to renew it: " + startCommand;
+        String renew = "start the node to renew the certificate: " + startCommand;
         if (now.isBefore(notBefore)) {
             String message = "this node's certificate is not valid before " + notBefore;
             if (clockOffset == null) {

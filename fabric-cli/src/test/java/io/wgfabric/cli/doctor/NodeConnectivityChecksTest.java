@@ -60,7 +60,7 @@ class NodeConnectivityChecksTest {
                 member("web", "online", pair(DB, "direct", null, null)),
                 member("db", "online", pair(new NodeId("n-0000000000003"), "direct", null, null)));
         assertEquals(
-                "FAILED web to db has no WireGuard session: allow 51820/udp on db through"
+                "FAILED the tunnel from web to db has no recent WireGuard handshake: allow 51820/udp on db through"
                         + " firewalls, or set up a relay that both nodes can reach with 'fabric node hub'",
                 lines.get(2));
         assertEquals("warn db has not reported on its tunnel to web yet: retry in a minute", lines.get(3));

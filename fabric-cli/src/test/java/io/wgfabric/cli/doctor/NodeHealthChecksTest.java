@@ -41,7 +41,8 @@ class NodeHealthChecksTest {
                         + " check the node's log for errors, or start the node: " + START_COMMAND,
                 overdue.summary());
         assertEquals(
-                "this node's certificate expired at 2026-03-08T00:00:00Z: start the node to renew it: " + START_COMMAND,
+                "this node's certificate expired at 2026-03-08T00:00:00Z: start the node to renew the certificate: "
+                        + START_COMMAND,
                 assertFailed(checkCertificateAtAge(Duration.ofDays(8))));
     }
 
@@ -58,7 +59,8 @@ class NodeHealthChecksTest {
         Instant before = NOT_BEFORE.minusSeconds(3600);
         assertEquals(
                 "this node's certificate is not valid before 2026-03-01T00:00:00Z because the clock of the"
-                        + " manager that issued it was ahead: start the node to renew it: " + START_COMMAND,
+                        + " manager that issued it was ahead: start the node to renew the certificate: "
+                        + START_COMMAND,
                 assertFailed(NodeHealthChecks.checkCertificate(
                         NOT_BEFORE, NOT_AFTER, before, Duration.ofSeconds(1), START_COMMAND)));
         assertEquals(

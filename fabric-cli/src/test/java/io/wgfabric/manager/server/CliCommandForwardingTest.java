@@ -85,7 +85,7 @@ class CliCommandForwardingTest {
                 Files.readAllLines(runDirectory.resolve("classes")));
     }
 
-    /** Repeats a CLI command until it runs in the manager process. Forwarding can time out on a busy machine. */
+    /** Runs a CLI command in the manager process. Retries if forwarding times out, as on a busy machine. */
     private static CliResult runDelegated(String terminalInput, String... arguments) {
         return await().atMost(Duration.ofMinutes(1))
                 .until(() -> runCli(terminalInput, arguments), result -> !result.ranLocally());

@@ -164,8 +164,8 @@ class ClockSkewTest extends ClusterTestBase {
     }
 
     /**
-     * Tests that a valid certificate is not renewed while two clocks disagree. Either clock could be wrong, so a
-     * certificate that is valid under both is kept.
+     * Tests certificate renewal while two managers' clocks disagree. Either clock could be wrong, so a certificate that
+     * is valid under both is kept.
      */
     @Test
     void doesNotRenewValidCertificateWithoutClockMajority() throws Exception {
@@ -200,7 +200,6 @@ class ClockSkewTest extends ClusterTestBase {
         return new IdentityStore(nodeDirectory).certificate().getNotBefore().toInstant();
     }
 
-    /** Verifies that a single manager detects a wrong cluster time. It has no other clock to compare with. */
     @Test
     void timeSetCommandCorrectsClusterTime() throws Exception {
         OffsetClock clock = new OffsetClock();

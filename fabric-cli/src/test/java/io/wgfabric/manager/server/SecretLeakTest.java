@@ -80,7 +80,7 @@ import tools.jackson.databind.JsonNode;
 class SecretLeakTest {
     private static final Pattern WIREGUARD_KEY = Pattern.compile("[A-Za-z0-9+/]{43}=");
 
-    /** A metric that is known to be in the metrics output. Finding it proves that the output was scanned. */
+    /** A harmless string that the secret scanner must find in the metrics. It proves that they were scanned. */
     private static final String METRICS_MARKER = "fabric_http_rejections_total{reason=\"token-malformed\"}";
 
     private static final String HEADERS_END = "\n\n";
@@ -160,8 +160,8 @@ class SecretLeakTest {
     }
 
     /**
-     * Returns the expected scan findings for each output. Most outputs contain only a harmless string that the test
-     * planted.
+     * Returns the labels of the strings that the secret scanner should find, by output name. Most outputs contain only
+     * a harmless string that the test planted.
      */
     private static Map<String, Set<String>> expectedFindings(Set<String> outputs) {
         Map<String, Set<String>> expected = new TreeMap<>();

@@ -78,7 +78,7 @@ record StateSnapshot(
         }
     }
 
-    /** A temporarily blocked IP address. It was recently released, or is reserved for {@code token}. */
+    /** An IP address temporarily withheld from allocation. It was just released or is reserved for {@code token}. */
     record CooldownAddress(
             Address address, Instant until, @Nullable TokenId token) {}
 

@@ -63,7 +63,7 @@ public interface ReplicatedLog extends AutoCloseable {
      */
     void broadcast(byte[] datagram);
 
-    /** Sets the listener that receives the sender's member ID and the payload of each datagram. It must not block. */
+    /** Sets the listener for other members' broadcasts. It gets the sender's ID and payload, and must not block. */
     void onBroadcast(BiConsumer<String, byte[]> listener);
 
     /** Returns the number of messages dropped since startup because their sender was not authorized. */

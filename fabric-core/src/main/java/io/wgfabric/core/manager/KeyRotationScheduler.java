@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 final class KeyRotationScheduler {
     static final int MAX_BATCH_SIZE = 8;
 
-    /** The number of nodes per additional concurrent key rotation. Larger clusters rotate more keys at once. */
     static final int NODES_PER_ROTATION = 16;
 
     /** The minimum delay before a node's aborted key rotation is retried. */

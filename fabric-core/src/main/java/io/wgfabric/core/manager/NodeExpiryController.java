@@ -17,8 +17,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the time limits of nodes. Removes offline ephemeral nodes and expired agentless clients, and ends expired
- * quarantines.
+ * Removes expired nodes from the cluster. These are offline ephemeral nodes and expired agentless clients. Also ends
+ * expired quarantines.
  */
 final class NodeExpiryController {
     private final CommandSubmitter submitter;

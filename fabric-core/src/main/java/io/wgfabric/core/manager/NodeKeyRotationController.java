@@ -36,7 +36,7 @@ final class NodeKeyRotationController {
     private final KeyRotationScheduler scheduler = new KeyRotationScheduler();
     private final Map<NodeId, PhaseProgress> phases = new HashMap<>();
 
-    /** Nodes that did not apply a peer's key rotation in time. Rotations do not wait for them until they catch up. */
+    /** Nodes that were too slow to acknowledge another node's key change. Skipped until they catch up. */
     private final Set<NodeId> stragglers = new HashSet<>();
 
     /**

@@ -29,10 +29,10 @@ public final class RejectedRequestAggregator {
     /** The maximum number of client addresses with their own rejection counter. The others share a counter. */
     private static final int MAX_SOURCES = 64;
 
-    /** The maximum number of counters of rejected requests. Further rejections share one overflow counter. */
+    /** The maximum size of the {@link #counts} map. Further rejections share one overflow counter. */
     private static final int MAX_KEYS = 128;
 
-    /** The maximum number of audit entries written in one burst. */
+    /** The token bucket capacity for rate-limiting audit log writes. */
     private static final int BURST = 64;
 
     /**
@@ -83,7 +83,7 @@ public final class RejectedRequestAggregator {
         return auditedByToken.getOrDefault(token, 0) < MAX_AUDITED_PER_TOKEN;
     }
 
-    /** Records that a rejected join was written to the audit log. Such entries are limited per join token. */
+    /** Counts one rejected join against the join token's quota of audit log entries. */
     public synchronized void recordAudited(TokenId token) {
         auditedByToken.merge(token, 1, Integer::sum);
     }

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans the failover of subnet routers, gateways and hubs. It selects each subnet's active router, each agentless
+ * Plans the failover of nodes that forward traffic for others. It selects each subnet's active router, each agentless
  * client's gateway node, and the hubs that spokes use. The leader decides for all nodes because WireGuard routes an
  * address to only one peer. Subnets never fail back automatically, since a move breaks the router's NAT connections. An
  * instance evaluates a single view.
@@ -57,8 +57,8 @@ public final class RouteFailoverPlanner {
     }
 
     /**
-     * Returns whether a node may have to monitor routes for failover. That applies to gateways for agentless clients
-     * and to subnet routers.
+     * Returns whether a node is a subnet router or a gateway for agentless WireGuard clients. Only such nodes monitor
+     * routes for failover.
      */
     public static boolean mayNeedMonitoring(Node node) {
         return node.isGateway()
@@ -67,8 +67,8 @@ public final class RouteFailoverPlanner {
     }
 
     /**
-     * Returns the failover targets that a node must monitor. These are subnets and devices (agentless clients). Null if
-     * there are none. Devices are omitted without a Raft leader, because routes could not follow a reconnected device.
+     * Returns the subnets and agentless WireGuard clients that a node must monitor. Null if there are none. Clients are
+     * omitted without a Raft leader, because routes could not follow a reconnected client.
      */
     public HeartbeatResponse.@Nullable MonitoringAssignment monitoringFor(Node node, boolean hasLeader) {
         List<Prefix> shared = node.routing().approved().stream()

@@ -293,9 +293,8 @@ public record Netmap(
         }
 
         /**
-         * Returns whether this member is an ordinary peer. Managers, hubs, routers and nodes that are rotating keys are
-         * not. Other nodes need only a WireGuard peer entry for an ordinary peer: no routes, rules, spare interface or
-         * changes to other peers.
+         * Returns whether this member is a peer with no forwarding role and no key rotation in progress. Other nodes
+         * need only a WireGuard peer entry for it: no routes, rules, spare interface or changes to other peers.
          */
         public boolean isPlainPeer() {
             return role == Role.PEER && !isHub() && routes == null && rotation == null;

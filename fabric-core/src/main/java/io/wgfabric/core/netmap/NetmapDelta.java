@@ -91,8 +91,8 @@ public record NetmapDelta(
     }
 
     /**
-     * Records the members with an ID below {@code id} as removed. Scans from {@code start} and returns the index of the
-     * first other member.
+     * Advances the index {@code start} past all member IDs below {@code id}. Adds the skipped IDs to {@code removed}
+     * and returns the new index.
      */
     private static int skipRemoved(List<Member> members, int start, NodeId id, List<NodeId> removed) {
         int index = start;

@@ -66,7 +66,7 @@ public final class NetmapVerifier {
             }
         } catch (NetmapGapException e) {
             throw new CryptoException(
-                    "netmap is invalid: its incremental updates do not apply to their base version", e);
+                    "network configuration is invalid: the updates sent with it are for a different configuration", e);
         }
         return verified;
     }
@@ -115,7 +115,7 @@ public final class NetmapVerifier {
             signer.checkValidity(Date.from(clock.instant()));
             requireNotRetired(base.generation(), minSignerGeneration);
             if (!signed.isSignedBy(signer.getPublicKey(), base.header())) {
-                throw new CryptoException("netmap delta was altered, forged or signed with another key:"
+                throw new CryptoException("network configuration update was altered, forged or signed with another key:"
                         + " its signature does not match the expected signer " + base.signer());
             }
             return applyVerified(base, JsonRecordCodec.read(signed.payload(), NetmapDelta.class));
@@ -141,8 +141,9 @@ public final class NetmapVerifier {
                     + "trusted CAs); only a full netmap may do that");
         }
         if (delta.epoch() != current.epoch() || current.revision().isBefore(delta.previous())) {
-            throw new NetmapGapException("cannot apply a netmap delta to this node's version " + current.stateVersion()
-                    + ": the delta updates revision " + delta.previous() + " to version " + delta.stateVersion());
+            throw new NetmapGapException("cannot update the network configuration to " + delta.stateVersion()
+                    + ": the update requires at least revision " + delta.previous()
+                    + " of the same epoch, but this node has " + current.stateVersion());
         }
         NetmapWithDigest next = base.digested().apply(delta);
         if (!next.digest().equals(delta.digest())) {
@@ -154,7 +155,7 @@ public final class NetmapVerifier {
 
     private static void requireNotRetired(int generation, int minSignerGeneration) {
         if (generation < minSignerGeneration) {
-            throw new CryptoException("netmap is signed with a retired key (version " + generation
+            throw new CryptoException("network configuration is signed with a retired key (version " + generation
                     + "); the oldest trusted signing key is version " + minSignerGeneration);
         }
     }

@@ -98,7 +98,7 @@ public final class PublishedNetmap {
                 : new PublishedNetmap(next, signer, base, baseRevision, newestWithin(appended, base.length()));
     }
 
-    /** Returns a copy in which the latest netmap is signed as a whole. Future deltas build on that netmap. */
+    /** Returns a copy that uses the latest netmap as the base for future deltas. The new base is signed in full. */
     public PublishedNetmap rebase() {
         return baseRevision.equals(netmap().revision()) ? this : rebase(latest, signer, deltas);
     }
@@ -119,7 +119,7 @@ public final class PublishedNetmap {
         return signer;
     }
 
-    /** Returns the signed full netmap with all later deltas. A node that has no netmap receives this. */
+    /** Returns the signed base netmap and the list of deltas that follow it. Sent to nodes without a netmap. */
     public SignedNetmap signed() {
         Stream<PublishedDelta> sinceBase = deltas.stream().filter(delta -> baseRevision.isBefore(delta.revision()));
         return new SignedNetmap(base, sinceBase.map(PublishedDelta::text).toList());

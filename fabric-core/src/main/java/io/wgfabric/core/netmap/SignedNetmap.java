@@ -23,8 +23,8 @@ public record SignedNetmap(String base, List<String> deltas) {
     }
 
     /**
-     * Returns the newest netmap version in the deltas. Does not check signatures. Returns {@link StateVersion#NONE} if
-     * there is no version.
+     * Returns the version of this netmap's newest incremental update. Does not check signatures. Returns {@link
+     * StateVersion#NONE} if there is no such version.
      */
     public StateVersion unverifiedVersion() {
         StateVersion latest = StateVersion.NONE;

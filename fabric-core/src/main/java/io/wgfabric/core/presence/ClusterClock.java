@@ -60,7 +60,7 @@ public final class ClusterClock implements InstantSource {
     /** The offset of each other manager's clock from the local monotonic clock. */
     private final Map<String, Duration> offsets = new ConcurrentHashMap<>();
 
-    /** The offset from the local monotonic clock to the cluster's total uptime. Null if unknown. */
+    /** Added to the monotonic clock to get how long the cluster has been running. Null if unknown. */
     private @Nullable Duration uptimeOffset;
 
     private int skewedCount;
@@ -128,7 +128,7 @@ public final class ClusterClock implements InstantSource {
             return sorted.size() >= majority;
         }
 
-        /** Returns the latest time that a majority of the voters' clocks have reached. */
+        /** Returns a lower bound on the current time. A majority of the voters' clocks have reached it. */
         Instant lowerBound() {
             return sorted.get(sorted.size() - majority);
         }
@@ -207,7 +207,7 @@ public final class ClusterClock implements InstantSource {
         return decrease.isNegative() || decrease.compareTo(MAX_MESSAGE_DELAY) > 0 ? measured : previous;
     }
 
-    /** Advances this manager's counter of cluster uptime to the given value. A lower value is ignored. */
+    /** Updates the local estimate of how long the cluster has been running. A lower value is ignored. */
     public synchronized void advanceUptime(Instant uptime) {
         Duration offset = Duration.between(monotonicClock.instant(), uptime);
         if (uptimeOffset == null || uptimeOffset.compareTo(offset) < 0) {

@@ -30,7 +30,7 @@ public final class NetmapDriftDetector {
 
     private static final Logger LOGGER = System.getLogger(NetmapDriftDetector.class.getName());
 
-    /** The origin of a heartbeat. {@code direct} is false if another manager relayed it. */
+    /** The node that sent a heartbeat. {@code direct} is false if another manager relayed the heartbeat. */
     private record ReportSource(NodeId node, boolean direct) {}
 
     /** A difference between a node's netmap and the expected one. It is reported once it has persisted. */
@@ -127,8 +127,9 @@ public final class NetmapDriftDetector {
         if (!mismatch.reported() && !mismatch.since().plus(GRACE_PERIOD).isAfter(now)) {
             mismatches.put(source, new Mismatch(mismatch.since(), description, true));
             driftCount.increment();
-            String message = "Node {0} has been out of sync with the cluster state for {2} s: {1}. Check the"
-                    + " connection from the node to the managers; if that works, a manager may be compromised";
+            String message = "Node {0} has had an outdated or wrong network configuration for {2} s: {1}."
+                    + " Check its connection to the managers. If the connection is healthy,"
+                    + " a compromised manager may be withholding or forging updates";
             LOGGER.log(Level.WARNING, message, source.node(), description, GRACE_PERIOD.toSeconds());
         }
     }

@@ -156,7 +156,7 @@ public final class NodePresenceTracker {
     private final Map<NodeId, DeviceSession> deviceSessions = new ConcurrentHashMap<>();
     private final TunnelStatusTable pairs;
 
-    /** The start time of the wait for each node's first heartbeat. */
+    /** When this tracker first noticed each node that has not yet sent a heartbeat. */
     private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
 
     private final InstantSource clock;

@@ -147,7 +147,7 @@ public final class ReplicatedFabric implements Fabric {
         return clock.clusterTime().filter(stateTime::isBefore).orElse(stateTime);
     }
 
-    /** Sets the listener for datagrams other than clock messages. It must not block. */
+    /** Sets the listener for broadcasts from other managers. It must not block. Clock readings are filtered out. */
     public void onDatagram(BiConsumer<String, byte[]> listener) {
         datagramListener = listener;
     }
@@ -180,7 +180,7 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /**
-     * Submits a command asynchronously for batching. It can be appended to the log together with other commands.
+     * Submits a command that may be written to the Raft log together with other commands. The call is asynchronous.
      * Commands passed to {@link #submit} later may overtake it.
      */
     public CompletionStage<Outcome> submitBatched(Actor actor, RequestId request, Command command) {

@@ -257,8 +257,8 @@ public final class DeviceHandler {
     }
 
     /**
-     * Leases the specific IP addresses requested for an agentless client. Returns a rejection if one is unavailable,
-     * otherwise null.
+     * Assigns a new device the IP addresses listed in its spec. Returns a rejection if one is unavailable, otherwise
+     * null.
      */
     private static @Nullable CommandHandlerResult lease(StateTransaction tx, DeviceSpec device) {
         for (Address address : device.addresses()) {

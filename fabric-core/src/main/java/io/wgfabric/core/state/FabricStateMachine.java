@@ -103,8 +103,8 @@ public final class FabricStateMachine {
     }
 
     /**
-     * Returns whether a command belongs in the audit log for routine changes. These are automatic changes and updates
-     * that nodes make to themselves.
+     * Returns whether a command is an automatic change or a node's update to itself. Such routine commands have a
+     * separate audit log.
      */
     private static boolean isRoutine(Actor actor, Command command, boolean rejected) {
         if (command instanceof InternalCommand.BypassHub
@@ -132,9 +132,9 @@ public final class FabricStateMachine {
     }
 
     /**
-     * Formats a message in the wording that all managers support. The cluster's feature level selects the current or
-     * legacy wording. A state without a cluster uses the legacy wording, because every version must be able to replay
-     * the start of a log.
+     * Converts a message template to text. The cluster's feature level selects the current or legacy wording, so that
+     * all managers produce the same text. A state without a cluster uses the legacy wording, because every version must
+     * be able to replay the start of a log.
      */
     static String render(FabricState state, TemplatedMessage message) {
         return state.cluster() != null && state.cluster().level() >= FeatureLevels.REVISED_MESSAGES

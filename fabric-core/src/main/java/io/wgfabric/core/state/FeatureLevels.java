@@ -33,14 +33,14 @@ public final class FeatureLevels {
     public static final int CLUSTER_TIME = 3;
 
     /**
-     * The cluster compatibility version that added privilege separation. From this feature level on, commands cannot
-     * escalate privileges or flood the administrative audit log.
+     * The cluster version that added checks against privilege escalation. From this feature level on, commands also
+     * cannot flood the administrative audit log.
      */
     public static final int PRIVILEGE_SEPARATION = 4;
 
     /**
-     * The cluster protocol version (feature level) that added replacement of ephemeral nodes. A new ephemeral node can
-     * take over the addresses of the one that it replaces. This level also lets managers create API credentials.
+     * The cluster version that added renaming and tagging of nodes. From this feature level on, a new ephemeral node
+     * can take over the addresses of the one that it replaces, and managers can create API credentials.
      */
     public static final int NODE_LIFECYCLE = 5;
 
@@ -56,7 +56,7 @@ public final class FeatureLevels {
      */
     public static final int TENANTS = 8;
 
-    /** The cluster compatibility version (feature level) that introduced the current message texts. */
+    /** The cluster version that reworded error and audit messages. They are part of the replicated state. */
     public static final int REVISED_MESSAGES = 10;
 
     private FeatureLevels() {}

@@ -236,7 +236,10 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Ends a node's expired quarantine. Rejected if {@code until} is in the future or no longer the expiry time. */
+    /**
+     * Restores a node's network access after a time-limited block (quarantine). Rejected if {@code until} is in the
+     * future or no longer the expiry time.
+     */
     record EndQuarantine(NodeId node, Instant until) implements InternalCommand {
         public EndQuarantine {
             Objects.requireNonNull(node);
@@ -364,7 +367,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Sets whether a hub is bypassed in a hub-and-spoke cluster. Nodes then use the other hubs instead. */
+    /** Sets whether nodes stop routing traffic through a given hub node. They then use the other hubs instead. */
     record BypassHub(NodeId node, boolean bypassed) implements InternalCommand {
         public BypassHub {
             Objects.requireNonNull(node);

@@ -6,8 +6,8 @@ import java.util.stream.Collectors;
 import org.pcollections.TreePMap;
 
 /**
- * The old wording of the state machine's messages. It is used until all managers support the new wording. See {@link
- * FeatureLevels#REVISED_MESSAGES}.
+ * Reproduces the error and audit messages of older releases. They are used until all managers support the new wording.
+ * See {@link FeatureLevels#REVISED_MESSAGES}.
  *
  * <p><b>This table is a stored format; do not edit it.</b> The text is hashed into the audit chain and stored with
  * outcomes and nodes. A replica that replays an old log, or runs beside an older manager, must reproduce it byte for

@@ -66,9 +66,7 @@ final class NodeHandler {
         return accepted(node.id(), "name %s: %s", node.name(), command.reason());
     }
 
-    /**
-     * Allows a node to renew its long-expired certificate. This also sets the timestamp of the node's status to now.
-     */
+    /** Grants a node permission to renew an expired certificate. Resets the timestamp of the node's status to now. */
     static CommandHandlerResult renew(StateTransaction tx, RenewNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {

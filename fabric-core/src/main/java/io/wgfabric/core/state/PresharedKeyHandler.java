@@ -76,7 +76,7 @@ public final class PresharedKeyHandler {
         return tx.cluster == null ? 0 : tx.cluster.presharedKeys().activeGeneration();
     }
 
-    /** Deletes the PSK secrets that no WireGuard key uses. Call it after any change that can leave one unused. */
+    /** Deletes obsolete secrets for deriving preshared keys. Call it after any change that can leave one unused. */
     static void deleteUnusedSecrets(StateTransaction tx) {
         TreeSet<String> unused = new TreeSet<>();
         for (String name : tx.secrets.tailMap(PREFIX).keySet()) {

@@ -66,8 +66,8 @@ final class QuarantineHandler {
     }
 
     /**
-     * Quarantines all nodes that joined with the given token. The quarantine does not expire. Returns the text for the
-     * audit log. Scans all nodes only if this aborts a key rotation.
+     * Blocks network access for all nodes that joined with the given token. This quarantine does not expire. Returns
+     * the text for the audit log. Scans all nodes only if this aborts a key rotation.
      */
     static TemplatedMessage quarantineJoinedNodes(StateTransaction tx, Token token) {
         String reason = "its token " + token.id() + " was revoked";
@@ -130,10 +130,6 @@ final class QuarantineHandler {
         return accepted(node.id(), "quarantined for: %s", node.status().cause());
     }
 
-    /**
-     * Returns whether the node's status was caused by the expiry of its quarantine. Recognizes both the current and the
-     * legacy wording of the cause.
-     */
     static boolean hasExpiredCause(Node node) {
         String cause = node.status().cause();
         return cause.equals(EXPIRED_CAUSE.toString()) || cause.equals(LegacyMessageTemplates.render(EXPIRED_CAUSE));

@@ -62,7 +62,7 @@ final class SealingKeyHandler {
         return accepted(subject, "for %s managers", managers.size());
     }
 
-    /** Returns whether all values are non-null and of a valid length. A decoded command can contain null values. */
+    /** Returns whether each byte string has 1 to {@link #MAX_BYTES} bytes. A decoded command can contain nulls. */
     private static boolean haveValidLengths(Collection<Bytes> values) {
         return values.stream()
                 .allMatch(value -> Objects.nonNull(value) && value.length() > 0 && value.length() <= MAX_BYTES);

@@ -23,7 +23,7 @@ public final class TenantHandler {
 
     private TenantHandler() {}
 
-    /** Returns whether a tenant exists for this tag. A tenant is a group of nodes isolated from other tenants. */
+    /** Returns whether the nodes with this tag form an isolated group. Such a group is called a tenant. */
     public static boolean hasTenant(Cluster cluster, String tag) {
         return cluster.meshSettings().topology() == Topology.HUB
                 && rules(cluster).contains(tenantRule(tag));

@@ -122,7 +122,8 @@ public final class ApiRequests {
             @Nullable String access,
             @Nullable Bytes secretHash) {
         /**
-         * Returns the API credential to store. Throws {@link IllegalArgumentException} for a missing or invalid field.
+         * Converts this request to an {@link Operator}. Throws {@link IllegalArgumentException} for a missing or
+         * invalid field.
          */
         public Operator operator() {
             if (id == null || name == null || access == null || secretHash == null) {
@@ -170,7 +171,9 @@ public final class ApiRequests {
             }
             if (toString().contains(OperatorCredential.PREFIX)) {
                 throw new IllegalArgumentException(
-                        "identity provider settings are public and must not contain an operator credential");
+                        "identity provider settings contain a secret API credential (starting with '"
+                                + OperatorCredential.PREFIX
+                                + "'); remove it, because these settings are not kept secret");
             }
             Map<String, Operator.AccessLevel> parsed = new TreeMap<>();
             roles.forEach((group, access) -> parsed.put(group, Operator.AccessLevel.parse(access)));

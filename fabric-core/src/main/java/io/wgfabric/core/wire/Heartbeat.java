@@ -55,10 +55,7 @@ public record Heartbeat(
     /** The {@link #backend} value of a node without a WireGuard interface. */
     public static final String NO_TUNNEL = "none";
 
-    /**
-     * The maximum number of pending peers listed in one heartbeat. A peer is pending until its WireGuard handshake
-     * completes.
-     */
+    /** The maximum number of incomplete WireGuard handshakes that one heartbeat reports. */
     public static final int MAX_AWAITED = 64;
 
     /** The maximum number of per-tunnel status reports in one heartbeat. */

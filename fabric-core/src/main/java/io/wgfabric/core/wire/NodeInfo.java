@@ -66,7 +66,7 @@ public record NodeInfo(
             String cause,
             @Nullable Instant statusUntil,
             @Nullable String by) {
-        /** The prefix of the status message for a cloned node. A node is cloned if two hosts use its data directory. */
+        /** The prefix of the warning that two hosts are running with the same node identity. */
         public static final String CLONED_CAUSE_PREFIX = "runs in two places";
 
         public NodeStatus {

@@ -163,7 +163,7 @@ final class FuzzTargets {
         }
     }
 
-    /** Returns the join token parser. A token that verifies must have the original claims. */
+    /** Returns the fuzz target for join token parsing. A token that verifies must have the original claims. */
     private FuzzTarget.InputParser tokenParser() {
         JoinTokenCodec tokens = new JoinTokenCodec(
                 FuzzCorpus.CLUSTER,

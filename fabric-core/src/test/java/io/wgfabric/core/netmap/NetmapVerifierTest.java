@@ -187,7 +187,7 @@ class NetmapVerifierTest {
         assertEquals(
                 mesh(12, 5),
                 verifier.verify(new SignedNetmap(base, List.of(line, next)), 1).netmap());
-        assertRejected("do not apply to their base", () -> verifier.verify(new SignedNetmap(base, List.of(next)), 1));
+        assertRejected("a different configuration", () -> verifier.verify(new SignedNetmap(base, List.of(next)), 1));
         assertRejected("", () -> verifier.verify(new SignedNetmap(base, List.of(line, line)), 1));
     }
 

@@ -95,8 +95,8 @@ class ClusterClockTest {
     }
 
     /**
-     * Tests that certificate time stays within the range of a majority of the clocks. With two managers, each must
-     * trust its own clock, or a slow one would make the other issue expired certificates.
+     * Tests that one wrong clock does not affect the time that other managers use for certificates. With two managers,
+     * each must trust its own clock, or a slow one would make the other issue expired certificates.
      */
     @Test
     void certificateTimeIsClampedToMajorityRange() {

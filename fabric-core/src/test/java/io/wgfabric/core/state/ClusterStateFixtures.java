@@ -43,8 +43,8 @@ public final class ClusterStateFixtures {
     }
 
     /**
-     * Returns a copy of {@code after} with its bookkeeping fields taken from {@code before}. These are the revision,
-     * time, stored request results and audit log. Even a rejected command changes them.
+     * Copies the revision, time, request results and audit log from {@code before} into a copy of {@code after}. Even a
+     * rejected command changes these fields.
      */
     public static FabricState withoutBookkeeping(FabricState after, FabricState before) {
         return new StateTransaction(after, before.revision(), before.time(), Actor.system("test"))

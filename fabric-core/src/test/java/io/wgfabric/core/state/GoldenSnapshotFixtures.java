@@ -66,7 +66,7 @@ import org.pcollections.TreePMap;
 public final class GoldenSnapshotFixtures {
     private GoldenSnapshotFixtures() {}
 
-    /** Returns all states, keyed by golden file name. */
+    /** Returns the sample cluster states for snapshot format tests. The keys are golden file names. */
     public static Map<String, FabricState> all() {
         Map<String, FabricState> states = new TreeMap<>();
         states.put("state-1", baseState());

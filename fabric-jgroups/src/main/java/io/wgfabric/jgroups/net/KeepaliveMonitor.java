@@ -10,7 +10,7 @@ final class KeepaliveMonitor {
     private static final long IDLE_MILLIS = 1000;
 
     /**
-     * The timeout is divided by this number to get the delay before a pong. Another outgoing frame often makes the pong
+     * Delays each reply to a ping by a quarter of the keepalive timeout. Another outgoing frame often makes the reply
      * unnecessary.
      */
     private static final int PONG_DELAY_DIVISOR = 4;

@@ -242,7 +242,8 @@ public final class RaftConnectionManager implements AutoCloseable {
         if (!remote.group().equals(local.group())) {
             LOG.log(
                     Level.DEBUG,
-                    "Rejecting {0}: it belongs to another cluster or another restore of this cluster ({1})",
+                    "Rejecting {0}: it belongs to a different Raft group ({1}); either it is in another cluster,"
+                            + " or one side missed a disaster recovery or restore",
                     connection,
                     remote.group());
             connection.closeGracefully();

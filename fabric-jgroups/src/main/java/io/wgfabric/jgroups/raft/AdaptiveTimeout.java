@@ -38,7 +38,7 @@ final class AdaptiveTimeout {
         }
     }
 
-    /** Raises the timeout toward the given value. At most doubles it, as a delay may be a one-off pause. */
+    /** Increases the timeout to at most {@code millis}. It at most doubles, as a delay may be a one-off pause. */
     void raiseTo(long millis) {
         windowMax = Math.max(windowMax, Math.min(maxMillis, Math.min(millis, 2 * millis())));
     }

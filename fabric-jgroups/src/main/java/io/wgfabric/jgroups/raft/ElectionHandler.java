@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * time, and live because a leader sends several heartbeats within the minimum timeout of any member.
  */
 final class ElectionHandler {
-    /** How long a leader must last to count as stable. The unit is the minimum election timeout. */
+    /** The number of election timeouts after which a leader counts as stable. The minimum timeout is the unit. */
     private static final int MIN_STABLE_TIMEOUTS = 10;
     /** The number of network round trips in an election: one for the pre-vote and one for the vote. */
     private static final int ROUND_TRIPS = 2;
@@ -71,7 +71,6 @@ final class ElectionHandler {
         this.campaignTimeout = new AdaptiveTimeout(core.settings);
     }
 
-    /** Updates the adaptive election timeouts. The first call also starts the election timer. */
     void beginStep() {
         leaderTimeout.advance(core.now);
         campaignTimeout.advance(core.now);
@@ -146,7 +145,7 @@ final class ElectionHandler {
         }
     }
 
-    /** Raises the election timeout if the sender is a leader that was wrongly presumed dead. */
+    /** Handles proof that a member is alive. If it is a leader that had timed out, raises the election timeout. */
     void onMessageFrom(String from) {
         if (from.equals(suspectedLeader)) {
             suspectedLeader = null;

@@ -30,7 +30,7 @@ final class EmptyDiskVotingGuard {
     private final RaftCore core;
     private final long token;
     private boolean active;
-    /** The leader's term when {@code initialLeaderCommit} was recorded. That happens at first contact with a leader. */
+    /** The Raft term in which this member first heard from a leader. */
     private long leaderTerm;
 
     private long initialLeaderCommit;

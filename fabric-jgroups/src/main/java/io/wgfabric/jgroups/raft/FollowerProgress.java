@@ -33,7 +33,7 @@ final class FollowerProgress {
     long confirmedRound;
     /** The highest commit index sent to the follower. It never exceeds the index of the last entry sent. */
     long sentCommit;
-    /** The log index that the follower is waiting for. The leader notifies the follower when that index commits. */
+    /** The log index whose commit must be reported to the follower immediately. */
     long awaitedIndex;
 
     /**

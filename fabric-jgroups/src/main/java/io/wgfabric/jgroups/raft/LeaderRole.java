@@ -65,8 +65,8 @@ final class LeaderRole {
     }
 
     /**
-     * Appends a no-op entry for a member that lost its data. The entry allows that member to vote again; see {@link
-     * EmptyDiskVotingGuard}.
+     * Handles a member's request to vote again after losing its disk. Appends a no-op entry that carries the request's
+     * {@code token}; see {@link EmptyDiskVotingGuard}.
      */
     void handleReadmit(String member, long token) {
         FollowerProgress peer =
@@ -113,8 +113,8 @@ final class LeaderRole {
     }
 
     /**
-     * Advances the commit index (section 3.6.2). It moves to the latest entry of the current term that a quorum of
-     * voters has persisted.
+     * Commits the entries that a quorum of voters has persisted. The last of them must be from the current term
+     * (dissertation section 3.6.2).
      */
     private void advanceCommit() {
         VoterConfiguration configuration = core.configuration();

@@ -65,7 +65,7 @@ public final class RaftCore {
     @Nullable String leader;
 
     long commitIndex;
-    /** The member's logical time in milliseconds. It starts at the first step and excludes process pauses. */
+    /** The milliseconds elapsed since the first {@code step} call. Process pauses are excluded. */
     long now;
     /** The clock reading that the caller passed to the previous {@code step} call, in milliseconds. */
     private long lastClockMillis;

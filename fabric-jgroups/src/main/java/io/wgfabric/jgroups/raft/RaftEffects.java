@@ -78,8 +78,8 @@ public final class RaftEffects {
     }
 
     /**
-     * Returns the leader's append requests. They may be sent before the leader's own log write completes (section
-     * 10.2.1).
+     * Returns the messages that may be sent before the local log write completes. These are the leader's append
+     * requests (dissertation section 10.2.1).
      */
     public List<OutboundMessage> earlyMessages() {
         return earlyMessages;

@@ -213,7 +213,7 @@ public final class FabricRaftProtocol extends RAFT {
         return backend.append(command);
     }
 
-    /** Appends a command. Internal commands are rejected, because the core handles membership changes itself. */
+    /** Submits a command to the Raft log asynchronously. Rejects {@code internal} (membership) commands. */
     @Override
     public CompletableFuture<byte[]> setAsync(
             byte[] buffer, int offset, int length, boolean internal, @Nullable Options options) {

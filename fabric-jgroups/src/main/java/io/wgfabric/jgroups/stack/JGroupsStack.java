@@ -14,8 +14,8 @@ import org.jgroups.protocols.pbcast.NAKACK2;
 import org.jgroups.protocols.pbcast.STABLE;
 
 /**
- * Builds the JGroups protocol stack for users of the channel and of the jgroups-raft {@code RAFT} API. The stack runs
- * over the connections between members and provides views, on which the log does not depend. It opens no port and
+ * Builds the JGroups protocol stack. It supports code that uses the channel or the jgroups-raft {@code RAFT} API. It
+ * runs over the connections between members and provides views, on which the log does not depend. It opens no port and
  * accepts no objects other than JGroups' own digests and sequence number lists (see {@link JGroupsMessageFilter}).
  */
 final class JGroupsStack {

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 public final class LogApplier implements Runnable {
     private static final System.Logger LOG = System.getLogger(LogApplier.class.getName());
     /**
-     * The multiplier for the log size that triggers a snapshot. It applies only while an older snapshot is being sent.
+     * Limits how long a new snapshot is postponed while an older one is being sent. The log may grow to this multiple
+     * of the usual snapshot threshold.
      */
     private static final int MAX_DEFERRAL_FACTOR = 4;
 

@@ -33,10 +33,7 @@ public final class PendingLeaderRequest {
     final CompletableFuture<Void> future = new CompletableFuture<>();
 
     volatile long nextAttemptNanos;
-    /**
-     * The log index that this request waits for. The request completes once that index is applied locally. It is -1
-     * until the leader responds.
-     */
+    /** The log index that must be applied locally before this request completes. -1 until the leader responds. */
     volatile long index = -1;
 
     /** Whether this request has been sent. If so, a leader may have received it. */
@@ -51,7 +48,6 @@ public final class PendingLeaderRequest {
         this.deadlineNanos = deadlineNanos;
     }
 
-    /** Returns whether this request cannot have changed the cluster. True for reads and unsent requests. */
     boolean hasNoEffect() {
         return kind == Kind.READ || !sent;
     }

@@ -23,7 +23,7 @@ public sealed interface RaftFrame {
     /** Reports that the leader did not append a forwarded command and never will. */
     record ProposalRejection(long term, long requestId) implements RaftFrame {}
 
-    /** A read or membership change request sent to the leader. */
+    /** A request to the Raft leader. {@code kind} selects a linearizable read or a membership change. */
     record QueryRequest(long requestId, PendingLeaderRequest.Kind kind, String member) implements RaftFrame {}
 
     /**

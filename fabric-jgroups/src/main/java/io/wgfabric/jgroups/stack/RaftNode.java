@@ -33,7 +33,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
     private static final System.Logger LOG = System.getLogger(RaftNode.class.getName());
     private static final long TIMER_MILLIS = 10;
 
-    /** How long to wait for other members before joining the JGroups channel. Waiting avoids a one-member group. */
+    /** The startup delay for discovering other JGroups members. Without it, a member would form a group alone. */
     private static final long VIEW_DISCOVERY_MILLIS = 500;
 
     private final String group;

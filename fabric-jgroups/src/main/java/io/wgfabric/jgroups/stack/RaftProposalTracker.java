@@ -193,7 +193,7 @@ public final class RaftProposalTracker {
                 new RaftFrame.ForwardedProposal(proposal.sentTerm, origin, proposal.attemptId, proposal.command));
     }
 
-    /** Extracts the request ID from an attempt ID. An attempt ID identifies one transmission of a proposal. */
+    /** Returns the ID of the proposal that was sent under {@code attemptId}. Each retry has its own attempt ID. */
     static long requestIdOf(long attemptId) {
         return attemptId >>> ATTEMPT_BITS;
     }

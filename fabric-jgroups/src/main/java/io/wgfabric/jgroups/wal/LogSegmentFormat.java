@@ -17,7 +17,7 @@ final class LogSegmentFormat {
     static final int MAGIC = 0x57_47_46_31; // "WGF1"
     static final int HEADER_BYTES = 16;
     static final int VERSION = 2;
-    /** The first version of the log file format. It writes no marker after an fsync. */
+    /** The log file format version that does not record completed fsyncs. */
     private static final int VERSION_WITHOUT_MARKERS = 1;
 
     private static final int SECTOR_BYTES = 512;

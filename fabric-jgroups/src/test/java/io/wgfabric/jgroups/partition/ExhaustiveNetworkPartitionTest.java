@@ -40,8 +40,8 @@ final class ExhaustiveNetworkPartitionTest {
     }
 
     /**
-     * Tests that a restored link can sustain a quorum. Cuts and restores the link between two members, then isolates
-     * the third.
+     * Tests that two members can form a quorum after reconnecting to each other. Cuts and restores their link, then
+     * isolates the remaining member, {@code third}.
      */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})

@@ -66,8 +66,8 @@ record PartitionableLink(int low, int high) {
     }
 
     /**
-     * Returns all permutations of the member numbers from 3 up. Members 1 (leader) and 2 (JGroups coordinator) stay in
-     * place.
+     * Returns all ways to renumber the interchangeable Raft members. Members 1 (leader) and 2 (JGroups coordinator)
+     * keep their numbers.
      */
     private static List<int[]> permutations(int members) {
         List<int[]> permutations =

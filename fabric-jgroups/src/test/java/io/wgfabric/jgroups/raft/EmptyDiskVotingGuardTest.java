@@ -73,8 +73,8 @@ class EmptyDiskVotingGuardTest {
     }
 
     /**
-     * Tests that a member that lost its disk does not reject proposals from earlier terms. It may have been the leader
-     * in such a term and appended the command.
+     * Tests that a member with a wiped disk does not reject a proposal that it may have accepted before. It may have
+     * been the leader in the proposal's term and appended the command.
      */
     @Test
     void doesNotRejectProposalForTermItMayHaveLed() {

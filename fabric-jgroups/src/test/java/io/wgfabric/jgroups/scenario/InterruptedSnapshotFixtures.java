@@ -39,7 +39,7 @@ final class InterruptedSnapshotFixtures {
         return contents;
     }
 
-    /** Returns the number of states that a crash can leave the directory in. Call after the installation. */
+    /** Returns the number of possible crash points in a snapshot installation. Call after the installation. */
     int stateCount() throws IOException {
         return intermediateStates().size();
     }

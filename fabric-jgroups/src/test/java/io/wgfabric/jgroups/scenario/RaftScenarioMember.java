@@ -20,7 +20,7 @@ interface RaftScenarioMember {
 
     void tick(long millis);
 
-    /** Simulates an election timeout without contact from the leader. */
+    /** Makes this member stop assuming that the leader is alive. Simulates one election timeout of silence. */
     void expireLeaderLease();
 
     /**

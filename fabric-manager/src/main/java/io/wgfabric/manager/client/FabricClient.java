@@ -357,8 +357,8 @@ public final class FabricClient {
     }
 
     /**
-     * Lists the unavailable overlay addresses in ascending order. These are leased, reserved, or released too recently
-     * to be reused.
+     * Lists the overlay IP addresses that are not free for allocation. These are leased, reserved, or released too
+     * recently to be reused. They are in ascending order.
      */
     public ManagerResponse<List<AddressInfo>> listAddresses() {
         return list("/v1/ipam/addresses", AddressInfo.class);
@@ -378,8 +378,8 @@ public final class FabricClient {
     }
 
     /**
-     * Creates an API credential (operator). The secret is generated locally, and the managers receive only its hash.
-     * Admins only.
+     * Creates a credential for calling the REST API. The secret is generated locally, and the managers receive only its
+     * hash. Admins only.
      */
     public ManagerResponse<CreatedOperatorCredential> createOperator(String name, AccessLevel access) {
         OperatorCredential credential = OperatorCredential.generate();

@@ -43,7 +43,7 @@ final class BlockingResponseWriter implements RestResponse.StreamOutput {
         this.response = response;
     }
 
-    /** Creates the writer pool. Its queue holds at most one task per request, and the server limits requests. */
+    /** Creates the thread pool that writes HTTP responses. The server's request limit bounds its queue. */
     private static ThreadPoolExecutor newWriterPool() {
         ThreadPoolExecutor writers =
                 new ThreadPoolExecutor(THREADS, THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {

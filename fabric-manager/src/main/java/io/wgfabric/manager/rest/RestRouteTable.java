@@ -253,8 +253,8 @@ final class RestRouteTable {
                                 + " and the endpoint that those clients connect to.")
                         .returns(DeviceApiMessages.GatewayList.class),
                 route(PUT, "/v1/gateways", devices::setGateways, ADMIN, MANAGER)
-                        .withSummary("Sets the gateway nodes for agentless WireGuard clients, or changes their"
-                                + " endpoint or key.")
+                        .withSummary("Sets the gateways (nodes that accept agentless WireGuard clients),"
+                                + " or changes the endpoint or key that the gateways share.")
                         .accepts(DeviceApiMessages.SetGatewaysRequest.class)
                         .withoutIdempotencyKey()
                         .returns(DeviceApiMessages.GatewayList.class),
@@ -292,7 +292,7 @@ final class RestRouteTable {
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/policy/explain", policies::explain, VIEWER, MANAGER)
                         .withSummary("Explains whether a connection is allowed, and by which rule.")
-                        .query("from", String.class, "Source: a node name, ID or address.")
+                        .query("from", String.class, "Source of the connection: a node name, ID or address.")
                         .query(
                                 "to",
                                 String.class,

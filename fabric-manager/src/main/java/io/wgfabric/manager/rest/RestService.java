@@ -64,7 +64,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     private final RestRouteTable routes;
     private final RequestRouter router;
 
-    /** Creates the service, which watches the state until it is closed. */
+    /** Creates the REST service. It subscribes to cluster state changes until it is closed. */
     public RestService(RestApiContext context) {
         this(
                 context,

@@ -202,7 +202,7 @@ final class StatusResource {
                 .collect(Collectors.joining(","));
     }
 
-    /** Handles {@code POST /v1/time}. Resets the replicated state's time to match the managers' clocks. */
+    /** Resets the replicated state's timestamp to match the managers' clocks. Handles {@code POST /v1/time}. */
     void setTime(RestExchange exchange) {
         RequestId request = exchange.requestId();
         if (context.fabric().clock().clusterTime().isEmpty()) {
@@ -298,8 +298,8 @@ final class StatusResource {
     }
 
     /**
-     * Returns how far the replicated state's timestamp is ahead of {@code clusterTime}. Zero if it is not ahead or
-     * {@code clusterTime} is null.
+     * Returns how far in the future the replicated state's timestamp is. {@code clusterTime} is the current time. Zero
+     * if the timestamp is not in the future or {@code clusterTime} is null.
      */
     static Duration stateTimeSkew(FabricView view, @Nullable Instant clusterTime) {
         return clusterTime == null || !view.time().isAfter(clusterTime)
@@ -318,8 +318,8 @@ final class StatusResource {
         return skew.compareTo(ClusterClock.MAX_SKEW) <= 0
                 ? null
                 : "the time in the cluster state is " + formatDuration(skew)
-                        + " ahead of the managers' clocks, so tokens and quarantines do not"
-                        + " expire; if the clocks are correct, run: fabric time set";
+                        + " ahead of the managers' clocks; until they catch up, join tokens and other time limits"
+                        + " do not expire; if the clocks are correct, run: fabric time set";
     }
 
     private static String formatDuration(Duration duration) {

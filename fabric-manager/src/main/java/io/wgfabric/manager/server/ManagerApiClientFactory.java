@@ -70,8 +70,8 @@ public final class ManagerApiClientFactory {
         try {
             operator.withCa(Certificates.encode(newCa)).write(file);
         } catch (IOException e) {
-            String message = "The cluster has a new CA, but {0} cannot be updated; obtain"
-                    + " a new operator file before the old CA is retired ({1})";
+            String message = "Cannot save the new cluster CA in the credential file {0} ({1}). Get a new file with"
+                    + " ''fabric operator create'' before the old CA is retired";
             LOGGER.log(Level.WARNING, message, file, e.getMessage());
         }
     }
@@ -174,7 +174,7 @@ public final class ManagerApiClientFactory {
                 TlsContexts.context(managerTrust(trustBundleOf(file), file.cluster())), file.managers(), null);
     }
 
-    /** Returns an API client that uses in-memory operator credentials. They need not be saved to a file yet. */
+    /** Returns an API client that authenticates with the given credentials. They need not be on disk yet. */
     public static ControlPlaneClient forOperator(OperatorCredentialFile file) {
         return forOperator(file, List.of(), managerTrust(trustBundleOf(file), file.cluster()))
                 .client();

@@ -40,7 +40,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
      */
     private static final Duration IDLE_TICK_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long the control loop runs more often after a state change. A change may need follow-up work. */
+    /** The duration of fast polling after a cluster state change. A change may need follow-up work. */
     private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(5);
 
     private static final Duration FLUSH_INTERVAL = Duration.ofSeconds(10);

@@ -24,7 +24,6 @@ final class ManagerCredentials {
     private final ReloadableKeyManager keyManager;
     private volatile TrustBundle trustBundle;
 
-    /** The CA key versions that were seen when the trusted certificates were last updated. */
     private volatile @Nullable SigningKeyGenerations lastSigningKeys;
 
     ManagerCredentials(PrivateKey key, X509Certificate certificate, TrustBundle trustBundle) {

@@ -284,8 +284,7 @@ final class ManagerLauncher {
      */
     private static void requireIntact(DataDirectory directory, DataDirectory.EpochState epoch) throws IOException {
         if (epoch.recovering() != null) {
-            throw new IOException("cluster recovery in " + directory.root() + " was interrupted"
-                    + " (it raises the recovery counter to epoch " + epoch.number() + ");"
+            throw new IOException("cluster recovery in " + directory.root() + " was interrupted;"
                     + " finish it with 'fabric server recover --data " + directory.root() + " --yes'");
         }
         if (epoch.begun() && !directory.hasLog()) {

@@ -153,7 +153,7 @@ public final class SealingKeyFile {
             return unlock(file, locked, passphrase);
         }
         if (managerKey == null) {
-            throw new CryptoException("the manager's private key is missing from the sealing key file");
+            throw new CryptoException("this key file is incomplete (the manager's private key is missing)");
         }
         byte[] unusedPassphrase = passphrase.read(false);
         if (unusedPassphrase != null) {

@@ -206,8 +206,8 @@ class QuorumRecoveryTest extends ClusterTestBase {
     }
 
     /**
-     * Tests that a joining manager saves the other managers' addresses first. Even without replicated state, it must be
-     * able to detect a disaster recovery that excluded it.
+     * Tests that a joining manager saves the other managers' addresses before opening its Raft log. Even without
+     * replicated state, it must be able to detect a disaster recovery that excluded it.
      */
     @Test
     void joinPersistsManagerAddressesBeforeOpeningLog() throws Exception {

@@ -134,7 +134,7 @@ final class SampleRequests {
         return Prefix.parse("10.0.0.0/16").at(30_000 + ADDRESSES.getAndIncrement() % 30_000);
     }
 
-    /** Prepares a node for a test request. Changes the node's state so that the given API route can succeed. */
+    /** Puts a node into the state that the given REST endpoint requires. */
     static void prepare(String route, NodeId node, TestManager manager) {
         if (manager.view().node(node).filter(Node::isActive).isEmpty()) {
             return;

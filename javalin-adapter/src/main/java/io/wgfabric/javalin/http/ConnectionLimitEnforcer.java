@@ -93,7 +93,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         }
     }
 
-    /** Authenticates a client by its node certificate, if any. This happens before the first request. */
+    /** Marks a TLS connection as authenticated if the client presented a valid node certificate. */
     @Override
     public void handshakeSucceeded(Event event) {
         ClientConnection client = client(event.getEndPoint());
@@ -177,10 +177,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         private final EndPoint endPoint;
         private final String address;
 
-        /**
-         * The client key for the connection limit. It is the client's IP address or, after authentication, the client's
-         * ID.
-         */
+        /** The client whose limit this connection counts against. An IP address or, once authenticated, a client ID. */
         private String owner;
 
         private boolean isAuthenticated;

@@ -61,10 +61,6 @@ class RequestCredentialLeakTest {
         }
     }
 
-    /**
-     * Sends requests that each carry the secret in a different place. Covers the path, query and so on. Returns the
-     * responses.
-     */
     private Map<String, TestResponse> sendWithSecret(
             TestManager manager, TestRestClient admin, OpenApiValidator openApi, String route) throws Exception {
         Map<String, TestResponse> responses = new LinkedHashMap<>();

@@ -31,7 +31,7 @@ class SlowClientsTest {
     private static final int CLIENTS_PER_KIND = 20;
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    /** A wait that is too short for an authenticated connection to time out. It is half the idle timeout. */
+    /** Half the idle timeout of an authenticated connection. */
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(15);
 
     /**

@@ -20,7 +20,7 @@ public record NetmapVersion(long epoch, long revision, String signer) {
     private static final String EPOCH_FIELD = "\"epoch\":";
     private static final String REVISION_FIELD = "\"revision\":";
 
-    /** The length of the Base64 prefix that contains a netmap's version. Must be a multiple of four. */
+    /** How many Base64 characters of a netmap to decode to find its version. Must be a multiple of four. */
     private static final int PREFIX_LENGTH = 400;
 
     static NetmapVersion of(SignedNetmap signed) {

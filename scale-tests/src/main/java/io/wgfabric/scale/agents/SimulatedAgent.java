@@ -67,8 +67,8 @@ final class SimulatedAgent {
     private volatile boolean closed;
 
     /**
-     * The text that this agent expects in an upcoming netmap update. Null once seen. This field and those below are
-     * guarded by {@code this}.
+     * The substring to search for in the JSON of incoming netmap updates. Null once found. This field and those below
+     * are guarded by {@code this}.
      */
     private @Nullable String expectedText;
 

@@ -36,8 +36,8 @@ public final class CommitThroughputBenchmark {
             runner.measure(BenchmarkRun.intOption("rounds", 5), seconds, BenchmarkRun.intOption("warmup", 10));
             run.printTable(runner.table("commits", List.of(UPSTREAM, ETCD)));
             BenchmarkRun.print(
-                    "Values are medians over %d s rounds; the load moves to the next tested system every 2 s."
-                            + " Ratios are computed per round, then the median is taken. Writes use fsync,"
+                    "Each round measures each system for %d s, with the systems taking turns of 2 s."
+                            + " Values and ratios are medians of the per-round results. Writes use fsync,"
                             + " members use mutual TLS, and the client uses plaintext on loopback. %s",
                     seconds, run.describeMachine());
             runner.writeResults(seconds);

@@ -110,7 +110,7 @@ final class JoinLoadClient implements BenchmarkWriteClient {
         }
     }
 
-    /** Returns a client that joins through the embedded API of the process at the given address. */
+    /** Returns a client that sends join requests over the benchmark's RPC protocol instead of HTTPS. */
     static JoinLoadClient withEmbeddedApi(InetSocketAddress address) throws IOException {
         BenchmarkRpcClient rpcClient = new BenchmarkRpcClient(address);
         String status = rpcClient.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(5));

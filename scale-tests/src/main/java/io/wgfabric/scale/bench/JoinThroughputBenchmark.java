@@ -56,7 +56,8 @@ public final class JoinThroughputBenchmark {
             runner.measure(BenchmarkRun.intOption("rounds", 3), seconds, BenchmarkRun.intOption("warmup", 6));
             run.printTable(runner.table("ops", List.of(ETCD)));
             BenchmarkRun.print(
-                    "Values are medians over %d s rounds; the load moves to the next tested system every 2 s."
+                    "Each round measures each system for %d s, with the systems taking turns of 2 s."
+                            + " Values are medians of the per-round results."
                             + " Writes use fsync, and members use mutual TLS. %s",
                     seconds, run.describeMachine());
             runner.writeResults(seconds);

@@ -310,7 +310,7 @@ final class ChaosWorkload {
         }
     }
 
-    /** Reads one object through the list endpoint. Only list responses say whether they may be stale. */
+    /** Fetches one object by requesting a list page of size 1. Only list responses say whether they may be stale. */
     private RequestOutcome listOne(FabricNode host, String resource, String id) {
         String cursor = id.substring(0, id.length() - 1);
         return apiClient.sendOnce(

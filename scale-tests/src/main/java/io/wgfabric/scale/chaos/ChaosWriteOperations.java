@@ -234,8 +234,8 @@ final class ChaosWriteOperations {
         }
 
         /**
-         * Returns whether the response is a "node not found" error. Such an error leaves the outcome of a quarantine or
-         * release unknown.
+         * Returns whether the response describes the node's present state instead of this request's outcome. That is
+         * the case for a "node not found" error after a quarantine or release.
          */
         private boolean reflectsCurrentState(ApiResponse response) {
             return action != REMOVE && response.problemType().equals("node-unknown");

@@ -87,7 +87,7 @@ final class WriteOutageTracker {
         return longestSeconds;
     }
 
-    /** Returns the longest write outages, in descending order. Only time with an available quorum counts. */
+    /** Returns the longest periods in which no write succeeded despite a quorum. The longest comes first. */
     synchronized List<Outage> longestWithQuorum() {
         return List.copyOf(longestWithQuorum);
     }

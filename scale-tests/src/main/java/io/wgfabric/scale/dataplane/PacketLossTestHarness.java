@@ -29,7 +29,7 @@ final class PacketLossTestHarness {
     private static final Duration MAX_CONTROL_PERIOD =
             Duration.ofSeconds(Integer.getInteger("fabric.control.seconds", 8));
 
-    /** The target for the longest TCP stall. It is raised to twice the stall seen without any disruption. */
+    /** The longest acceptable pause in a TCP transfer. Raised to twice the pause seen without any disruption. */
     private static final double STALL_TARGET_MILLIS = 200;
 
     /** WireGuard's handshake retry interval (REKEY_TIMEOUT). A stall this long means that the tunnel was down. */

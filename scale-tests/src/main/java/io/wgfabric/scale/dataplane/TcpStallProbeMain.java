@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Runs one end of a TCP stall probe in a node's network namespace. The sender writes small chunks at a steady rate, so
+ * A program that measures pauses in a TCP stream between two nodes. The sender writes small chunks at a steady rate, so
  * the receiver can measure stalls to the millisecond; iperf3 resolves only tenths of a second.
  */
 final class TcpStallProbeMain {

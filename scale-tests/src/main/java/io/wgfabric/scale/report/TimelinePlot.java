@@ -91,7 +91,7 @@ final class TimelinePlot {
         return out.close().toString();
     }
 
-    /** Returns the milestone event types that at least one node reached. Their order determines the curve colors. */
+    /** Returns the event types to plot as curves. Omits types that never occurred. The order sets the colors. */
     static List<NodeTimelineEvent.EventType> milestoneTypes(ReportSnapshot report) {
         return Stream.of(NodeTimelineEvent.EventType.values())
                 .filter(type -> type.isMilestone() && !report.milestones(type).isEmpty())

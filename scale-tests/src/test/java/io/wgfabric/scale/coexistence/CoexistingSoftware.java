@@ -270,8 +270,8 @@ public enum CoexistingSoftware {
     }
 
     /**
-     * Returns whether this software's server must be on the same link as the tested host. An example is the DHCP server
-     * of a home router.
+     * Returns whether this third-party software needs a server on the host's local network. An example is the DHCP
+     * server of a home router.
      */
     boolean serverIsOnLink() {
         return this == DHCLIENT;

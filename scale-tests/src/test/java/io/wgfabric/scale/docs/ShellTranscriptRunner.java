@@ -42,8 +42,8 @@ final class ShellTranscriptRunner implements AutoCloseable {
     private static final Pattern LOG_LINE = Pattern.compile("[0-9-]{10}T[0-9:.]+Z (DEBUG|INFO|WARN|ERROR) .*");
 
     /**
-     * The expected outputs for which a command is not retried. These are empty output, and {@code ?} for output not yet
-     * recorded.
+     * The transcript values that mean "no specific output is expected". These are empty output, and {@code ?} for
+     * output not yet recorded.
      */
     private static final Set<List<String>> UNSPECIFIED_OUTPUT = Set.of(List.of(), List.of("?"));
 

@@ -38,7 +38,7 @@ final class TestHostShell {
     private final Path disk;
     private final Path sharedDirectory;
 
-    /** Creates a terminal. {@code sharedDirectory} holds the files that all hosts share, such as the launcher. */
+    /** Creates a shell on a test host. {@code sharedDirectory} holds files for all hosts, such as the launcher. */
     TestHostShell(String name, NamespaceHost host, Path sharedDirectory) {
         this.name = name;
         this.host = host;

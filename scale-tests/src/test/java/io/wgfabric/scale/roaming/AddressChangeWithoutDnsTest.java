@@ -2,7 +2,7 @@ package io.wgfabric.scale.roaming;
 
 import org.junit.jupiter.api.Tag;
 
-/** Tests IP address changes when the manager advertises only an IP address. */
+/** Tests that nodes reconnect after one of them changes its IP address. The manager has no DNS name. */
 @Tag("roaming")
 final class AddressChangeWithoutDnsTest extends AbstractAddressChangeTest {
     AddressChangeWithoutDnsTest() {

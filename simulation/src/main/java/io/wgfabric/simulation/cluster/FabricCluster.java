@@ -66,7 +66,7 @@ public final class FabricCluster implements AutoCloseable {
         DOCKER,
         /** Linux network namespaces. Requires root. */
         NETNS,
-        /** Plain processes on loopback addresses. Supports only managers without tunnels and embedded managers. */
+        /** Runs each node as a local process on a loopback address. Only for tunnel-less or embedded managers. */
         PROCESS
     }
 
@@ -106,7 +106,7 @@ public final class FabricCluster implements AutoCloseable {
             this.peers = peers;
         }
 
-        /** Sets the environment in which the nodes run. The default is {@link Engine#DOCKER}. */
+        /** Selects whether nodes run in containers, namespaces or plain processes. Default: {@link Engine#DOCKER}. */
         public Builder withEngine(Engine value) {
             engine = value;
             return this;
@@ -149,7 +149,7 @@ public final class FabricCluster implements AutoCloseable {
             return this;
         }
 
-        /** Sets the privilege level of the containers. The default is {@link ContainerPrivilege#NET_ADMIN}. */
+        /** Sets the Linux privileges of the Docker containers. The default is {@link ContainerPrivilege#NET_ADMIN}. */
         public Builder withPrivilege(ContainerPrivilege value) {
             privilege = value;
             return this;
@@ -344,7 +344,7 @@ public final class FabricCluster implements AutoCloseable {
         return peer;
     }
 
-    /** Adds a peer that pings a manager as soon as it starts. A rejected join throws {@link NodeStartupException}. */
+    /** Adds a peer to the cluster. It pings a manager. A rejected join throws {@link NodeStartupException}. */
     public FabricNode addPeer(JoinToken token) {
         return addPeer(token, List.of(manager()));
     }

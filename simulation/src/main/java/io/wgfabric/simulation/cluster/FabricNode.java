@@ -95,7 +95,10 @@ public final class FabricNode {
         return address() + ":" + ServerSettings.DEFAULT_PORT;
     }
 
-    /** Starts the process as a new node without waiting. A manager without a token bootstraps the cluster. */
+    /**
+     * Starts this node for the first time. Does not wait until it is ready. A manager without a token bootstraps the
+     * cluster.
+     */
     public void launch(@Nullable JoinToken token, String... options) {
         List<String> arguments = new ArrayList<>(List.of(options));
         if (manager && !arguments.contains("--advertise")) {

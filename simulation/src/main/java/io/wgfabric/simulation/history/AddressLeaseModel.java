@@ -19,7 +19,7 @@ public final class AddressLeaseModel
 
     public sealed interface Request {}
 
-    /** Acquires the IP address for a node. Idempotent for the current holder. */
+    /** A request to lease the modeled IP address to a node. Idempotent for the current holder. */
     public record Acquire(String holder) implements Request {}
 
     public record Release(String holder) implements Request {}

@@ -257,7 +257,7 @@ public final class DemoClusterScenarios {
             String output = String.join(" / ", e.node().tailOutput(2));
             if (machine instanceof NamespaceHost host) {
                 boolean clean = host.interfaces().size() == 2 && !Files.exists(host.dataDirectory());
-                String details = "checked interfaces and data directory of " + host;
+                String details = "expected no leftover network interface or data directory on " + host;
                 report.check("Rejected node leaves nothing behind", clean, details);
             }
             boolean passed = machine.awaitExit() == 1 && e.node().tailOutput(2).size() == 1 && output.contains(reason);

@@ -25,12 +25,12 @@ final class PrivateKeyScanner {
     private final List<byte[]> secrets = new ArrayList<>();
     private final List<String> labels = new ArrayList<>();
 
-    /** A lookup table of each secret's first two bytes. It lets a scan quickly skip positions that cannot match. */
+    /** Whether any private key starts with a given two-byte value. It lets a scan skip most positions quickly. */
     private final boolean[] firstPairs = new boolean[1 << (8 * PREFIX_BYTES)];
 
     /**
-     * A lookup table of each secret's third and fourth bytes. The first two are not selective enough, because leading
-     * zeros match most of memory.
+     * A second filter for skipping non-matching data. It is indexed by the third and fourth bytes of a secret. The
+     * first two are not selective enough, because leading zeros match most of memory.
      */
     private final boolean[] secondPairs = new boolean[firstPairs.length];
 

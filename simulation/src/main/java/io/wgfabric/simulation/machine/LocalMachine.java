@@ -48,7 +48,7 @@ public class LocalMachine extends TestMachine {
         return network.logDirectory().resolve(name() + ".log");
     }
 
-    /** Sets the command line of the main process, without its arguments. */
+    /** Sets the command that runs the program under test. {@link #start} appends the arguments. */
     public final void setCommand(List<String> command) {
         mainCommand = List.copyOf(command);
     }
@@ -131,7 +131,7 @@ public class LocalMachine extends TestMachine {
         return TestFiles.read(logFile(), outputOffset);
     }
 
-    /** Translates a path in the mount namespace of the main process to a path that this JVM can open. */
+    /** Converts a file path on this test machine to a path that this JVM can open. */
     public final Path hostPath(Path file) {
         return Path.of("/proc/" + pid() + "/root" + file);
     }

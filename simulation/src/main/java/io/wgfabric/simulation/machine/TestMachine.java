@@ -39,7 +39,7 @@ public abstract class TestMachine {
     /** Runs the main executable as a one-off command, such as {@code fabric status}, and waits for it to exit. */
     public abstract ExternalCommandRunner.Result runProgram(List<String> arguments);
 
-    /** Starts the main process with the existing disk contents. Does not wait for it to be ready. */
+    /** Starts the program under test on this machine. Keeps files from earlier runs. Does not wait for readiness. */
     public abstract void start(Map<String, String> environment, List<String> arguments);
 
     /** Returns the exit status of the main process. Empty while it is running, and 0 before the first start. */

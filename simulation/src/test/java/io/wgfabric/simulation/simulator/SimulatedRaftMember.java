@@ -144,7 +144,7 @@ final class SimulatedRaftMember {
         inFlightEffects = null;
     }
 
-    /** Starts the process. It may crash during startup, before its n-th write, sync or message send. */
+    /** Starts this simulated Raft member. It may crash before write, sync or send number {@code crashPoint}. */
     void start(int crashPoint, SplittableRandom random) {
         if (process != null || lost) {
             return;

@@ -224,7 +224,7 @@ final class SimulationActionExecutor {
         new LivenessChecker(cluster, connected, random).check(random.nextInt(4) == 0);
     }
 
-    /** Skews the wall clock of one Raft member, always the first. The other clocks stay correct, to form a majority. */
+    /** Randomly skews the first Raft member's wall clock. The other clocks stay correct, to form a majority. */
     private void skewClock(SplittableRandom random) {
         SimulatedRaftMember member = cluster.members().iterator().next();
         member.setClockSkew(Duration.ZERO);

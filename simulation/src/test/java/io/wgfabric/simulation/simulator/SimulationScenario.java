@@ -9,8 +9,8 @@ import java.util.SplittableRandom;
 public record SimulationScenario(long seed, SimulationProfile profile, List<SimulationAction> actions) {
 
     /**
-     * The divisor that selects the seeds for full-stack simulation. Seeds divisible by it run the real state machine
-     * and agents. The others test Raft alone.
+     * One in this many simulations runs the real state machine and agents. Those are the runs whose seed is divisible
+     * by this number. The others test Raft alone.
      */
     public static final int FULL_STACK_ONE_IN = 10;
 

@@ -74,9 +74,8 @@ public record AddressAllocator(
      */
     public record AddressHold(Instant until, @Nullable TokenId token) {}
 
-    /** The sort key for temporarily blocked IP addresses. It orders by address family, then by expiry time. */
+    /** The time at which an IP address can be allocated again. Ordered by address family, then by time. */
     public record HoldExpiry(Instant until, Address address) implements Comparable<HoldExpiry> {
-        /** Returns a value that sorts before all other entries of the given address family. */
         static HoldExpiry first(boolean v4) {
             return new HoldExpiry(Instant.MIN, Address.of(new byte[v4 ? 4 : 16]));
         }
@@ -190,7 +189,7 @@ public record AddressAllocator(
     }
 
     /**
-     * Returns the temporarily blocked address that will be freed next. Considers only the given IP family. Null if
+     * Returns the earliest expiry of a delay on reusing an IP address. Considers only the given IP family. Null if
      * there is none.
      */
     public @Nullable HoldExpiry earliestExpiry(boolean v4) {

@@ -35,8 +35,8 @@ public record CommandEnvelope(
     public static final Instant MAX_TIME = Instant.parse("2200-01-01T00:00:00Z");
 
     /**
-     * The latest valid reading of the clock that measures cluster uptime. It exceeds {@link #MAX_TIME}, the latest time
-     * at which that clock can start.
+     * The upper limit for the {@code running} timestamp. It exceeds {@link #MAX_TIME}, the latest time at which the
+     * uptime clock can start.
      */
     private static final Instant MAX_UPTIME = Instant.parse("2400-01-01T00:00:00Z");
 
@@ -53,10 +53,7 @@ public record CommandEnvelope(
         }
     }
 
-    /**
-     * Creates a command envelope in the oldest Raft log format. That format predates feature level 3 and has no uptime
-     * field.
-     */
+    /** Wraps a command without recording the cluster's uptime. This is the log format before feature level 3. */
     public CommandEnvelope(Instant time, Actor actor, RequestId request, Command command) {
         this(time, actor, request, command, null);
     }

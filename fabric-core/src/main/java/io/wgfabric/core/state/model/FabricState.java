@@ -84,7 +84,7 @@ public record FabricState(
         return requests.uptime() == null ? time : requests.uptime();
     }
 
-    /** Returns the managers, hubs and subnet routers, ordered by ID. */
+    /** Returns the nodes that serve other nodes, ordered by ID. These are managers, hubs and subnet routers. */
     public List<Node> routers() {
         return nodeTable.routers().stream().map(nodes()::get).toList();
     }

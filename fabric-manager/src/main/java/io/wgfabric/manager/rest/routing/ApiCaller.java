@@ -28,7 +28,7 @@ public sealed interface ApiCaller {
         }
     }
 
-    /** A caller that is a cluster node, possibly quarantined. {@code asOf} is the state version that was checked. */
+    /** A cluster node that calls the API. It may be quarantined. {@code asOf} is the state version checked. */
     record Member(Node node, StateVersion asOf, String remoteAddress) implements ApiCaller {
         @Override
         public String id() {

@@ -45,7 +45,7 @@ public record ApiRoute(
             @Nullable Class<?> itemType,
             Set<Integer> errorStatuses) {}
 
-    /** Creates a route without a summary. A test fails unless one is added. */
+    /** Creates a REST endpoint definition. The caller must add an OpenAPI summary, or a test fails. */
     public static ApiRoute of(
             String method, String path, Set<AccessRequirement> allowed, Consumer<RestExchange> handler) {
         return new ApiRoute(

@@ -18,7 +18,7 @@ public final class AsyncRestResponder {
     /** How long a read waits for quorum confirmation before it falls back to the local state. */
     private static final long QUORUM_READ_TIMEOUT_MILLIS = 2_000;
 
-    /** A snapshot of the cluster state. It is stale if no quorum has confirmed that it is the latest. */
+    /** The result of reading the cluster state. It is stale if no quorum has confirmed that it is the latest. */
     public record ReadResult(FabricView view, boolean stale) {
         public @Nullable Boolean staleFlag() {
             return stale ? Boolean.TRUE : null;

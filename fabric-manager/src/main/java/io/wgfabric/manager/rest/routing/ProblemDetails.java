@@ -111,7 +111,7 @@ public record ProblemDetails(
                 hasVersion ? version.revision() : null);
     }
 
-    /** Converts any exception thrown by a handler to a problem. */
+    /** Converts an exception to the body of an HTTP error response. */
     public static ProblemDetails of(Throwable thrown) {
         Throwable cause = unwrap(thrown);
         if (cause instanceof ProblemDetailsException problemException) {

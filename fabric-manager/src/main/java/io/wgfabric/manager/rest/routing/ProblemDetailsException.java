@@ -39,7 +39,7 @@ public final class ProblemDetailsException extends RuntimeException {
         return new ProblemDetailsException(503, ProblemType.OVERLOADED, detail);
     }
 
-    /** Runs a parser on client input. An {@link IllegalArgumentException} is reported as an invalid request. */
+    /** Reports a parser's {@link IllegalArgumentException} as an invalid request. Otherwise returns its result. */
     public static <T> T validated(Supplier<T> parser) {
         try {
             return parser.get();

@@ -42,7 +42,7 @@ public final class NetmapStream {
     private volatile NetmapUpdate.WatchPosition position;
     private @Nullable ByteBuffer pendingLine;
 
-    /** The stream's default first message. A waiting update replaces it. Null once anything has been sent. */
+    /** The first message to send if the node is already up to date. Null once anything has been sent. */
     private @Nullable ByteBuffer initialLine;
 
     private @Nullable ByteBuffer current;
@@ -96,7 +96,7 @@ public final class NetmapStream {
         return caGeneration < oldestGeneration;
     }
 
-    /** Returns the node's expected netmap version. It includes updates that are still being sent. */
+    /** Returns the netmap version that the node will have once all queued updates arrive. */
     public NetmapUpdate.WatchPosition position() {
         return position;
     }

@@ -28,7 +28,7 @@ public final class NetmapStreamKeepalive {
 
     private @Nullable Long sentAt;
 
-    /** Tells whether the node has acknowledged the last keepalive probe. Null if none is outstanding. */
+    /** A callback that checks for a reply to the outstanding keepalive probe. Null if none is outstanding. */
     private @Nullable BooleanSupplier pendingProbe;
 
     private @Nullable Long lastAckedSentAt;
