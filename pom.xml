@@ -677,7 +677,7 @@
                   <!-- The records in the signatures of FabricClient. -->
                   <include>io.wgfabric.core.wire.Api*</include>
                   <include>io.wgfabric.core.wire.*Info*</include>
-                  <include>io.wgfabric.core.wire.DeviceApiMessages*</include>
+                  <include>io.wgfabric.core.wire.AgentlessDeviceMessages*</include>
                   <include>io.wgfabric.core.wire.ProblemType</include>
                   <include>io.wgfabric.core.wire.StatusResponse*</include>
                   <include>io.wgfabric.javalin.http.FabricPlugin*</include>

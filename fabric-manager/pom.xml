@@ -69,7 +69,7 @@
       <artifactId>core</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Not on any class path; DeviceConfigWriterTest extracts the Android app's configuration parser from it. -->
+    <!-- Not on any class path; WireGuardClientConfigWriterTest extracts the Android app's configuration parser from it. -->
     <dependency>
       <groupId>com.wireguard.android</groupId>
       <artifactId>tunnel</artifactId>

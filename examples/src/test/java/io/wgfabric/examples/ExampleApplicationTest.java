@@ -23,7 +23,7 @@ class ExampleApplicationTest {
     }
 
     private static void assertSellsBox(FabricNode member, Path directory) throws IOException {
-        FakeCustomerPeer.join(directory, "box-1", ExampleApplicationDriver.sell(member, "acme", "4711", 1));
+        FakeJoiningPeer.join(directory, "box-1", ExampleApplicationDriver.sell(member, "acme", "4711", 1));
         assertEquals(
                 "box-1",
                 ExampleApplicationDriver.boxes(member, "acme").at("/0/name").asString());

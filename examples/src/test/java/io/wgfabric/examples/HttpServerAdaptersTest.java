@@ -91,7 +91,7 @@ class HttpServerAdaptersTest {
                         CreateTokenRequest.builder().uses(2).build();
                 var issued = fabric.tokens().issue(Actor.application("test"), new RequestId("1"), twoUses);
                 String token = issued.toCompletableFuture().join().text();
-                IdentityStore box = FakeCustomerPeer.join(directory, "box-1", token);
+                IdentityStore box = FakeJoiningPeer.join(directory, "box-1", token);
                 var ca = box.trustBundle().activeCa();
                 ClusterTrustManager trust =
                         new ClusterTrustManager(ca, box.identity().cluster(), any -> true, InstantSource.system());
@@ -102,7 +102,7 @@ class HttpServerAdaptersTest {
                         .body()
                         .iterator();
                 assertTrue(lines.next().startsWith("{\"netmap\""));
-                FakeCustomerPeer.join(directory, "box-2", token);
+                FakeJoiningPeer.join(directory, "box-2", token);
                 assertTrue(nextUpdate(lines).contains("box-2"));
 
                 Bytes request =

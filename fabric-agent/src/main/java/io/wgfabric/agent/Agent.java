@@ -64,7 +64,7 @@ public final class Agent implements AutoCloseable {
         rotator = new KeyRotator(store, client, executor);
         networks = new LocalNetworkMonitor(identity.interfaceName());
         var routing = new RouteConfigFactory(store);
-        var gateway = new DeviceGateway(store, identity, clock);
+        var gateway = new AgentlessDeviceGateway(store, identity, clock);
         var scheduler = new ReconcileScheduler(clock);
         var renewer = new CertificateRenewer(store, client, clock);
         var verifier = new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, clock);

@@ -11,7 +11,7 @@ import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ProblemType;
@@ -53,7 +53,7 @@ public final class ClusterLeaveClient {
         if (interfaceName != null) {
             WireGuardBackend tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
             tunnel.tearDown();
-            Set<Integer> ports = new DeviceGateway(store, identity, InstantSource.system()).tearDown();
+            Set<Integer> ports = new AgentlessDeviceGateway(store, identity, InstantSource.system()).tearDown();
             NftablesFirewall firewall = new NftablesFirewall();
             Set<String> interfaces = WireGuardBackendFactory.allInterfaces(interfaceName);
             new ForwardingConfigurator(interfaces, store.hostSettings().forwarding(), firewall)

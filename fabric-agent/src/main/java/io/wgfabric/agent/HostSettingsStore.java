@@ -4,7 +4,7 @@ import io.wgfabric.agent.firewall.ForwardingConfigurator;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.storage.NodeDataDirectory;
-import io.wgfabric.core.storage.NodeFile;
+import io.wgfabric.core.storage.NodeDataFileName;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -43,7 +43,7 @@ public final class HostSettingsStore {
     private record ForwardingState(String boot, Set<String> families) {}
 
     Optional<ExitNodeSetting> exitNode() throws IOException {
-        return directory.readIfExists(NodeFile.EXIT_NODE, ExitNodeSetting.class);
+        return directory.readIfExists(NodeDataFileName.EXIT_NODE, ExitNodeSetting.class);
     }
 
     @Nullable NodeId selectedExitNode() throws IOException {
@@ -51,37 +51,38 @@ public final class HostSettingsStore {
     }
 
     void saveExitNode(ExitNodeSetting exit) throws IOException {
-        directory.write(NodeFile.EXIT_NODE, exit);
+        directory.write(NodeDataFileName.EXIT_NODE, exit);
     }
 
     /** Returns the subnets that this node advertises. The agent forwards to no others, regardless of the netmap. */
     List<Prefix> advertisedRoutes() throws IOException {
         return directory
-                .readIfExists(NodeFile.ADVERTISED_ROUTES, AdvertisedRoutes.class)
+                .readIfExists(NodeDataFileName.ADVERTISED_ROUTES, AdvertisedRoutes.class)
                 .map(AdvertisedRoutes::networks)
                 .orElse(List.of());
     }
 
     public void saveAdvertisedRoutes(List<Prefix> routes) throws IOException {
-        directory.write(NodeFile.ADVERTISED_ROUTES, new AdvertisedRoutes(List.copyOf(routes)));
+        directory.write(NodeDataFileName.ADVERTISED_ROUTES, new AdvertisedRoutes(List.copyOf(routes)));
     }
 
     /** Returns whether node names are added to this host's {@code /etc/hosts}. */
     boolean isDnsEnabled() throws IOException {
         return directory
-                .readIfExists(NodeFile.DNS, DnsSetting.class)
+                .readIfExists(NodeDataFileName.DNS, DnsSetting.class)
                 .map(DnsSetting::on)
                 .orElse(true);
     }
 
     public void saveDnsEnabled(boolean enabled) throws IOException {
-        directory.write(NodeFile.DNS, new DnsSetting(enabled));
+        directory.write(NodeDataFileName.DNS, new DnsSetting(enabled));
     }
 
     /** Returns a number that changes whenever the exit node, route or DNS setting changes. */
     long settingsVersion() {
         long version = 0;
-        for (NodeFile file : List.of(NodeFile.EXIT_NODE, NodeFile.ADVERTISED_ROUTES, NodeFile.DNS)) {
+        for (NodeDataFileName file :
+                List.of(NodeDataFileName.EXIT_NODE, NodeDataFileName.ADVERTISED_ROUTES, NodeDataFileName.DNS)) {
             version += directory.resolve(file).toFile().lastModified();
         }
         return version;
@@ -89,16 +90,16 @@ public final class HostSettingsStore {
 
     Optional<String> quarantineReason() throws IOException {
         return directory
-                .readIfExists(NodeFile.QUARANTINE, QuarantineState.class)
+                .readIfExists(NodeDataFileName.QUARANTINE, QuarantineState.class)
                 .map(QuarantineState::why);
     }
 
     /** Stores why this node is quarantined, or deletes the record if the reason is null. */
     void saveQuarantineReason(@Nullable String reason) throws IOException {
         if (reason == null) {
-            directory.delete(NodeFile.QUARANTINE);
+            directory.delete(NodeDataFileName.QUARANTINE);
         } else if (!reason.equals(quarantineReason().orElse(null))) {
-            directory.write(NodeFile.QUARANTINE, new QuarantineState(reason));
+            directory.write(NodeDataFileName.QUARANTINE, new QuarantineState(reason));
         }
     }
 
@@ -107,7 +108,7 @@ public final class HostSettingsStore {
             @Override
             public Set<String> enabledFamilies() throws IOException {
                 try {
-                    ForwardingState saved = directory.read(NodeFile.FORWARDING, ForwardingState.class);
+                    ForwardingState saved = directory.read(NodeDataFileName.FORWARDING, ForwardingState.class);
                     return saved.boot().equals(boot()) ? saved.families() : Set.of();
                 } catch (NoSuchFileException e) {
                     return Set.of();
@@ -116,7 +117,7 @@ public final class HostSettingsStore {
 
             @Override
             public void enabledFamilies(Set<String> families) throws IOException {
-                directory.write(NodeFile.FORWARDING, new ForwardingState(boot(), Set.copyOf(families)));
+                directory.write(NodeDataFileName.FORWARDING, new ForwardingState(boot(), Set.copyOf(families)));
             }
         };
     }

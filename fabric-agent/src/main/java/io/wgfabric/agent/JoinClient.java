@@ -8,7 +8,7 @@ import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.UdpPortAvailabilityChecker;
 import io.wgfabric.agent.underlay.AttachedSubnets;
 import io.wgfabric.agent.underlay.UnderlayAddressFinder;
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;

@@ -5,8 +5,8 @@ import io.wgfabric.agent.client.NetmapStreamClient;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.netmap.MissedNetmapDeltaException;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.NetmapGapException;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
@@ -174,7 +174,7 @@ final class NetmapReceiver implements AutoCloseable {
             try {
                 accept(update.apply());
                 return true;
-            } catch (NetmapGapException e) {
+            } catch (MissedNetmapDeltaException e) {
                 LOGGER.log(Level.INFO, "Requesting a full netmap: {0}", e.getMessage());
             } catch (CryptoException e) {
                 LOGGER.log(

@@ -9,7 +9,7 @@ import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.storage.NodeDataDirectory;
-import io.wgfabric.core.storage.NodeFile;
+import io.wgfabric.core.storage.NodeDataFileName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -29,7 +29,7 @@ public final class NodeStore {
     private final NodeDataDirectory directory;
     private final IdentityStore identityStore;
     private final WireGuardKeyStore keyStore;
-    private final NetmapFile netmapFile;
+    private final NetmapCacheFile netmapFile;
 
     public NodeStore(Path directory) {
         this(new IdentityStore(directory));
@@ -39,7 +39,7 @@ public final class NodeStore {
         this.identityStore = identityStore;
         directory = identityStore.directory();
         keyStore = new WireGuardKeyStore(directory);
-        netmapFile = new NetmapFile(directory);
+        netmapFile = new NetmapCacheFile(directory);
     }
 
     public Path directory() {
@@ -58,7 +58,7 @@ public final class NodeStore {
         return keyStore;
     }
 
-    public NetmapFile netmapFile() {
+    public NetmapCacheFile netmapFile() {
         return netmapFile;
     }
 
@@ -83,14 +83,16 @@ public final class NodeStore {
     }
 
     boolean isJoining() {
-        return directory.exists(NodeFile.PENDING_JOIN);
+        return directory.exists(NodeDataFileName.PENDING_JOIN);
     }
 
     /** Generates the keys and the request ID for a join. Reuses those of an interrupted attempt with the same token. */
     public RequestId beginJoin(String tokenHash) throws IOException {
         directory.create();
-        if (isJoining() && directory.exists(NodeFile.WIREGUARD_KEYS) && directory.exists(NodeFile.TLS_PUBLIC_KEY)) {
-            PendingJoin previous = directory.read(NodeFile.PENDING_JOIN, PendingJoin.class);
+        if (isJoining()
+                && directory.exists(NodeDataFileName.WIREGUARD_KEYS)
+                && directory.exists(NodeDataFileName.TLS_PUBLIC_KEY)) {
+            PendingJoin previous = directory.read(NodeDataFileName.PENDING_JOIN, PendingJoin.class);
             if (previous.token().equals(tokenHash)) {
                 return previous.request();
             }
@@ -100,16 +102,17 @@ public final class NodeStore {
         createKeys();
         KeyPair tls = KeyPairs.generateP256();
         identityStore.saveTlsKey(tls.getPrivate());
-        directory.writeBytes(NodeFile.TLS_PUBLIC_KEY, tls.getPublic().getEncoded());
+        directory.writeBytes(NodeDataFileName.TLS_PUBLIC_KEY, tls.getPublic().getEncoded());
         PendingJoin pending = new PendingJoin(new RequestId(UUID.randomUUID().toString()), tokenHash);
-        directory.write(NodeFile.PENDING_JOIN, pending);
+        directory.write(NodeDataFileName.PENDING_JOIN, pending);
         return pending.request();
     }
 
     /** Returns the TLS key pair of the pending join. A retry must present the same keys. */
     KeyPair pendingTlsKeys() throws IOException {
         return new KeyPair(
-                KeyPairs.decodePublic("EC", directory.readBytes(NodeFile.TLS_PUBLIC_KEY)), identityStore.tlsKey());
+                KeyPairs.decodePublic("EC", directory.readBytes(NodeDataFileName.TLS_PUBLIC_KEY)),
+                identityStore.tlsKey());
     }
 
     /** Generates and stores the node's WireGuard keys. */
@@ -135,7 +138,7 @@ public final class NodeStore {
             netmapFile.write(netmap);
         }
         identityStore.saveIdentity(identity);
-        directory.delete(NodeFile.PENDING_JOIN);
+        directory.delete(NodeDataFileName.PENDING_JOIN);
     }
 
     public void erase() throws IOException {

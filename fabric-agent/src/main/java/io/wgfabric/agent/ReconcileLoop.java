@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.ReconcileScope.PeerSubset;
+import io.wgfabric.agent.ReconcilePeerSelector.PeerSubset;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.paths.PathSelector;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reconciles the WireGuard interfaces and the host with the netmap. Every pass has four steps: {@link #observe},
- * {@link #plan}, {@link #apply} and {@link #report}. {@link ReconcileScope} decides whether a pass is full or
+ * {@link #plan}, {@link #apply} and {@link #report}. {@link ReconcilePeerSelector} decides whether a pass is full or
  * incremental, and {@link ReconcileScheduler} decides when it runs.
  *
  * <p>Confined to the reconcile thread unless a method states otherwise.
@@ -87,13 +87,13 @@ final class ReconcileLoop {
     private final KeyRotator rotator;
     private final WireGuardBackend tunnel;
     private final Host host;
-    private final DeviceGateway gateway;
+    private final AgentlessDeviceGateway gateway;
     private final LocalNetworkMonitor networks;
     private final RouteConfigFactory routing;
     private final ReconcileScheduler scheduler;
     private final AgentClock clock;
 
-    private final ReconcileScope scope;
+    private final ReconcilePeerSelector scope;
     private final PresharedKeyCache pskCache;
     private final HandshakePacer handshakes;
     private final PathSelector paths = new PathSelector();
@@ -117,7 +117,7 @@ final class ReconcileLoop {
             KeyRotator rotator,
             WireGuardBackend tunnel,
             Host host,
-            DeviceGateway gateway,
+            AgentlessDeviceGateway gateway,
             LocalNetworkMonitor networks,
             RouteConfigFactory routing,
             ReconcileScheduler scheduler,
@@ -136,8 +136,8 @@ final class ReconcileLoop {
         this.routing = routing;
         this.scheduler = scheduler;
         this.clock = clock;
-        scope = new ReconcileScope(() -> tunnel.counters()
-                .map(packets -> new ReconcileScope.ActivityCounters(
+        scope = new ReconcilePeerSelector(() -> tunnel.counters()
+                .map(packets -> new ReconcilePeerSelector.ActivityCounters(
                         packets, store.hostSettings().settingsVersion())));
         handshakes = new HandshakePacer(identity.node().text());
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);

@@ -2,9 +2,9 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
-import io.wgfabric.agent.metrics.PeerReportSampler;
+import io.wgfabric.agent.metrics.HeartbeatPeerStatusSelector;
 import io.wgfabric.agent.routing.SubnetReachabilityChecker;
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
@@ -13,8 +13,8 @@ import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.GatewayKeys;
 import io.wgfabric.core.wire.BuildVersion;
-import io.wgfabric.core.wire.DeviceApiMessages.GatewayKeys;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatResponse;
 import io.wgfabric.core.wire.ProblemType;
@@ -69,7 +69,7 @@ final class StatusReporter {
     private final NetmapReceiver receiver;
     private final CertificateRenewer renewer;
     private final EndpointPublisher endpoints;
-    private final DeviceGateway gateway;
+    private final AgentlessDeviceGateway gateway;
     private final KeyRotator rotator;
     private final ScheduledExecutorService executor;
     private final InstantSource clock;
@@ -84,7 +84,7 @@ final class StatusReporter {
     private volatile @Nullable Instant lastContact;
 
     // This field and all that follow are confined to the reporter thread.
-    private final PeerReportSampler sampler = new PeerReportSampler();
+    private final HeartbeatPeerStatusSelector sampler = new HeartbeatPeerStatusSelector();
 
     private final IdleHeartbeatSuppressor suppressor = new IdleHeartbeatSuppressor();
 
@@ -105,7 +105,7 @@ final class StatusReporter {
             NetmapReceiver receiver,
             CertificateRenewer renewer,
             EndpointPublisher endpoints,
-            DeviceGateway gateway,
+            AgentlessDeviceGateway gateway,
             KeyRotator rotator,
             ScheduledExecutorService executor,
             InstantSource clock) {

@@ -5,8 +5,8 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.netmap.MissedNetmapDeltaException;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.NetmapGapException;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
@@ -28,7 +28,7 @@ public final class VerifiedNetmapStore {
      */
     private static final int MAX_GROWTH = 2;
 
-    private final NetmapFile file;
+    private final NetmapCacheFile file;
     private final IdentityStore identityStore;
     private final NodeId self;
     private final NetmapVerifier verifier;
@@ -180,19 +180,20 @@ public final class VerifiedNetmapStore {
      *
      * @param line see {@link io.wgfabric.core.netmap.SignedNetmapDelta#line}
      * @throws CryptoException if it fails verification or does not produce a newer version
-     * @throws NetmapGapException if it does not apply to the current netmap, so that a full netmap is needed
+     * @throws MissedNetmapDeltaException if it does not apply to the current netmap, so that a full netmap is needed
      * @throws IOException if it cannot be stored, in which case it is not accepted
      */
     public synchronized Netmap acceptDelta(String line) throws IOException {
         VerifiedNetmap base = current;
         if (base == null || base.stateVersion().isBefore(latestVersion)) {
             needsFull = true;
-            throw new NetmapGapException("cannot apply an incremental netmap update: this node has no full netmap yet");
+            throw new MissedNetmapDeltaException(
+                    "cannot apply an incremental netmap update: this node has no full netmap yet");
         }
         VerifiedNetmap next;
         try {
             next = verifier.applyDelta(base, line, minSignerGeneration);
-        } catch (NetmapGapException e) {
+        } catch (MissedNetmapDeltaException e) {
             needsFull = true;
             throw e;
         } catch (CryptoException e) {

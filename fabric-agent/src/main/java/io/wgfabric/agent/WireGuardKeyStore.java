@@ -3,7 +3,7 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.core.storage.NodeDataDirectory;
-import io.wgfabric.core.storage.NodeFile;
+import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import java.io.IOException;
 import java.util.Base64;
@@ -38,7 +38,7 @@ final class WireGuardKeyStore {
     }
 
     WireGuardKeys keys() throws IOException {
-        StoredKeys stored = directory.read(NodeFile.WIREGUARD_KEYS, StoredKeys.class);
+        StoredKeys stored = directory.read(NodeDataFileName.WIREGUARD_KEYS, StoredKeys.class);
         try {
             return new WireGuardKeys(
                     decode(stored.main()),
@@ -46,7 +46,7 @@ final class WireGuardKeyStore {
                     stored.nextMain() == null ? null : decode(stored.nextMain()),
                     stored.nextSpare() == null ? null : decode(stored.nextSpare()));
         } catch (IllegalArgumentException e) {
-            throw directory.corruptFile(NodeFile.WIREGUARD_KEYS, e);
+            throw directory.corruptFile(NodeDataFileName.WIREGUARD_KEYS, e);
         }
     }
 
@@ -54,20 +54,21 @@ final class WireGuardKeyStore {
         String nextMain = keys.nextMain() == null ? null : encode(keys.nextMain());
         String nextSpare = keys.nextSpare() == null ? null : encode(keys.nextSpare());
         var stored = new StoredKeys(encode(keys.main()), encode(keys.spare()), nextMain, nextSpare);
-        directory.write(NodeFile.WIREGUARD_KEYS, stored);
+        directory.write(NodeDataFileName.WIREGUARD_KEYS, stored);
     }
 
     Map<PeerPair, PresharedKey> presharedKeys() throws IOException {
-        if (!directory.exists(NodeFile.PRESHARED_KEYS)) {
+        if (!directory.exists(NodeDataFileName.PRESHARED_KEYS)) {
             return Map.of();
         }
         Map<PeerPair, PresharedKey> keys = new HashMap<>();
         try {
-            for (StoredPresharedKey stored : directory.read(NodeFile.PRESHARED_KEYS, StoredPresharedKey[].class)) {
+            for (StoredPresharedKey stored :
+                    directory.read(NodeDataFileName.PRESHARED_KEYS, StoredPresharedKey[].class)) {
                 keys.put(stored.pair(), PresharedKey.of(Base64.getDecoder().decode(stored.key())));
             }
         } catch (IllegalArgumentException e) {
-            throw directory.corruptFile(NodeFile.PRESHARED_KEYS, e);
+            throw directory.corruptFile(NodeDataFileName.PRESHARED_KEYS, e);
         }
         return Map.copyOf(keys);
     }
@@ -78,7 +79,7 @@ final class WireGuardKeyStore {
                         entry.getKey(),
                         Base64.getEncoder().encodeToString(entry.getValue().secretBytes())))
                 .toArray(StoredPresharedKey[]::new);
-        directory.write(NodeFile.PRESHARED_KEYS, stored);
+        directory.write(NodeDataFileName.PRESHARED_KEYS, stored);
     }
 
     private static String encode(PrivateKey key) {

@@ -16,9 +16,9 @@ import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.netmap.MissedNetmapDeltaException;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
-import io.wgfabric.core.netmap.NetmapGapException;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.NetmapWithDigest;
@@ -127,7 +127,7 @@ class NetmapDeltaPersistenceTest {
         assertThrows(CryptoException.class, () -> netmapStore.accept(full(1)));
         assertEquals(4, netmapStore.rejectedCount());
         assertFalse(netmapStore.needsFull());
-        assertThrows(NetmapGapException.class, () -> netmapStore.acceptDelta(delta(3, 4)));
+        assertThrows(MissedNetmapDeltaException.class, () -> netmapStore.acceptDelta(delta(3, 4)));
         assertEquals(4, netmapStore.rejectedCount(), "a gap must not count as a rejection");
         assertTrue(netmapStore.needsFull());
 
@@ -219,7 +219,7 @@ class NetmapDeltaPersistenceTest {
                 "?epoch=1&revision=3",
                 restarted.watchQuery(false),
                 "must request a full netmap that is not older than the latest seen");
-        assertThrows(NetmapGapException.class, () -> restarted.acceptDelta(delta(3, 4)));
+        assertThrows(MissedNetmapDeltaException.class, () -> restarted.acceptDelta(delta(3, 4)));
         restarted.accept(full(4));
         restarted.acceptDelta(delta(4, 5));
         assertEquals(5, currentRevision(restored()));
@@ -256,7 +256,7 @@ class NetmapDeltaPersistenceTest {
     @Test
     void deltaWithoutBaseNetmapIsGap() throws IOException {
         VerifiedNetmapStore netmapStore = netmapStore();
-        assertThrows(NetmapGapException.class, () -> netmapStore.acceptDelta(delta(1, 2)));
+        assertThrows(MissedNetmapDeltaException.class, () -> netmapStore.acceptDelta(delta(1, 2)));
         assertNull(netmapStore.current());
         assertEquals("", netmapStore.watchQuery(false));
     }

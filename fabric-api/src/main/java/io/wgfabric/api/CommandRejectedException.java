@@ -4,14 +4,14 @@ package io.wgfabric.api;
 public final class CommandRejectedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    private final transient Rejection rejection;
+    private final transient CommandRejection rejection;
 
-    public CommandRejectedException(Rejection rejection) {
+    public CommandRejectedException(CommandRejection rejection) {
         super(rejection.message());
         this.rejection = rejection;
     }
 
-    public Rejection rejection() {
+    public CommandRejection rejection() {
         return rejection;
     }
 }

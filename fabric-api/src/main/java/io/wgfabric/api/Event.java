@@ -10,8 +10,8 @@ import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.security.PresharedKeyState;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import java.time.Instant;
 import java.util.List;
 
@@ -57,7 +57,7 @@ public sealed interface Event {
     record OperatorRevoked(OperatorId operator) implements Event {}
 
     /** A version (generation) of a signing key was published, activated or retired. */
-    record SigningKeyChanged(SigningKeyType key, SigningKeyGenerations keys) implements Event {}
+    record SigningKeyChanged(SigningKeyType key, SigningKeyVersions keys) implements Event {}
 
     record MeshPolicySet(MeshSettings policy) implements Event {}
 

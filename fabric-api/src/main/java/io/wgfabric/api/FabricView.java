@@ -14,8 +14,8 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.SealingKeyState;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.api.security.Token;
 import java.time.Instant;
 import java.util.Collection;
@@ -103,7 +103,7 @@ public interface FabricView {
     SealingKeyState sealingKeyState();
 
     /** Returns the versions (generations) of a signing key that are currently trusted. */
-    SigningKeyGenerations signingKeyGenerations(SigningKeyType key);
+    SigningKeyVersions signingKeyGenerations(SigningKeyType key);
 
     Optional<Operator> operator(OperatorId id);
 

@@ -29,7 +29,7 @@ public sealed interface Outcome {
     }
 
     /** The outcome of a command that was rejected and had no effect. */
-    record Rejected(Revision revision, Rejection rejection) implements Outcome {
+    record Rejected(Revision revision, CommandRejection rejection) implements Outcome {
         @Override
         public Accepted orThrow() {
             throw new CommandRejectedException(rejection);

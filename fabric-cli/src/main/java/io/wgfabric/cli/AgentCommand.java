@@ -129,7 +129,7 @@ abstract class AgentCommand implements Callable<Integer> {
         private @Nullable Integer sparePort;
 
         @Mixin
-        private SetupOnlyOption setupOnly = new SetupOnlyOption();
+        private SetupWithoutStartOption setupOnly = new SetupWithoutStartOption();
 
         @Override
         void readOptions(FastArgParser parser) {

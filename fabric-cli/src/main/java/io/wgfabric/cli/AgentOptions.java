@@ -38,7 +38,7 @@ final class AgentOptions {
         if (metricsFile != null) {
             agent.exportMetrics(metricsFile);
         }
-        Runnable stopCommandServer = CommandForwardingServer.start(
+        Runnable stopCommandServer = LocalCliSocketServer.start(
                 store.directory(),
                 command -> command instanceof PeerCommand.StatusCommand status && status.bindTo(store));
         Runnable stop = () -> {

@@ -1,15 +1,15 @@
 package io.wgfabric.cli;
 
-import static io.wgfabric.cli.CommandForwardingConnection.SEPARATOR;
-import static io.wgfabric.cli.CommandForwardingConnection.buildId;
+import static io.wgfabric.cli.LocalCliSocketConnection.SEPARATOR;
+import static io.wgfabric.cli.LocalCliSocketConnection.buildId;
 
 import io.wgfabric.agent.LibraryPreloader;
-import io.wgfabric.cli.CommandForwardingConnection.Frame;
-import io.wgfabric.cli.CommandForwardingConnection.FrameType;
+import io.wgfabric.cli.LocalCliSocketConnection.Frame;
+import io.wgfabric.cli.LocalCliSocketConnection.FrameType;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.core.storage.NodeFile;
+import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.core.wire.BuildVersion;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point of the {@code fabric} command. Starting a JVM takes longer than most commands, so they are delegated
- * to the node running on this host ({@link CommandForwardingServer}) if possible. To start quickly, this class loads few
+ * to the node running on this host ({@link LocalCliSocketServer}) if possible. To start quickly, this class loads few
  * classes and uses no lambdas.
  */
 public final class FabricMain {
@@ -81,10 +81,10 @@ public final class FabricMain {
             if (socket == null || !Files.exists(socket)) {
                 return NOT_HANDLED;
             }
-            try (CommandForwardingConnection connection =
-                    new CommandForwardingConnection(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
+            try (LocalCliSocketConnection connection =
+                    new LocalCliSocketConnection(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
                 Terminal terminal = Terminal.current();
-                CommandForwardingConnection.Watchdog watchdog = connection.closeAfter(READY_TIMEOUT_SECONDS);
+                LocalCliSocketConnection.Watchdog watchdog = connection.closeAfter(READY_TIMEOUT_SECONDS);
                 String capabilities = (terminal.stdoutIsTty ? "1" : "0")
                         + (terminal.stdinIsTty ? "1" : "0")
                         + (terminal.colorEnabled ? "1" : "0");
@@ -116,7 +116,7 @@ public final class FabricMain {
         Path dataDir = dataOption == null ? null : Path.of(dataOption);
         boolean local = arguments.get(0).equals("peer")
                 || ApiClientOptions.operatorFile(optionValue(arguments, "--context"), dataDir) == null;
-        return local ? NodeFile.COMMAND_SOCKET.in(ApiClientOptions.resolveDataDir(dataDir)) : null;
+        return local ? NodeDataFileName.COMMAND_SOCKET.in(ApiClientOptions.resolveDataDir(dataDir)) : null;
     }
 
     private static @Nullable String optionValue(List<String> arguments, String name) {
@@ -131,9 +131,9 @@ public final class FabricMain {
         return null;
     }
 
-    private static int relayIo(CommandForwardingConnection connection, Terminal terminal) throws IOException {
+    private static int relayIo(LocalCliSocketConnection connection, Terminal terminal) throws IOException {
         while (true) {
-            CommandForwardingConnection.Watchdog watchdog = connection.closeAfter(IDLE_TIMEOUT_SECONDS);
+            LocalCliSocketConnection.Watchdog watchdog = connection.closeAfter(IDLE_TIMEOUT_SECONDS);
             Frame frame = connection.receive();
             watchdog.cancel();
             if (frame.type() == FrameType.EXIT) {

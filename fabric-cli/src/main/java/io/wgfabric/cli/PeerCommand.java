@@ -402,7 +402,7 @@ final class PeerCommand {
         }
 
         private static void forceLeave(NodeStore store) throws IOException {
-            if (CommandForwardingServer.isListening(store.directory())) {
+            if (LocalCliSocketServer.isListening(store.directory())) {
                 throw new IOException("the agent is running and would bring the tunnel back"
                         + " up; stop it first: systemctl stop fabric-agent");
             }

@@ -3,13 +3,13 @@ package io.wgfabric.cli;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.cli.admin.AccessPolicyCommand;
+import io.wgfabric.cli.admin.AgentlessDeviceCommand;
 import io.wgfabric.cli.admin.ApplyCommand;
 import io.wgfabric.cli.admin.AuditCommand;
 import io.wgfabric.cli.admin.BackupCommand;
 import io.wgfabric.cli.admin.CliContextCommand;
 import io.wgfabric.cli.admin.ClusterStatusCommand;
 import io.wgfabric.cli.admin.ClusterTimeCommand;
-import io.wgfabric.cli.admin.DeviceCommand;
 import io.wgfabric.cli.admin.DnsCommand;
 import io.wgfabric.cli.admin.IpamCommand;
 import io.wgfabric.cli.admin.MeshSettingsCommand;
@@ -57,7 +57,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     TokenCommand.class,
     NodeCommand.class,
     PeerCommand.class,
-    DeviceCommand.class,
+    AgentlessDeviceCommand.class,
     MeshSettingsCommand.class,
     AccessPolicyCommand.class,
     DnsCommand.class,

@@ -121,7 +121,7 @@ final class ServerCommand {
             }
             var access = new ManagerApiClientFactory.CachingClientProvider(options.dataDir());
             Runnable stopCommandServer =
-                    CommandForwardingServer.start(options.dataDir(), command -> shareClient(access, command));
+                    LocalCliSocketServer.start(options.dataDir(), command -> shareClient(access, command));
             Thread shutdownHook = new Thread(() -> stop(server, stopCommandServer), "fabric-stop");
             Runtime.getRuntime().addShutdownHook(shutdownHook);
             printStartupMessage(server, options, out);
@@ -203,7 +203,7 @@ final class ServerCommand {
         private Topology topology = Topology.MESH;
 
         @Mixin
-        private SetupOnlyOption setupOnly = new SetupOnlyOption();
+        private SetupWithoutStartOption setupOnly = new SetupWithoutStartOption();
 
         @Override
         boolean exitsAfterStart() {
@@ -283,7 +283,7 @@ final class ServerCommand {
         private ManagerAddressOption managerOption = new ManagerAddressOption();
 
         @Mixin
-        private SetupOnlyOption setupOnly = new SetupOnlyOption();
+        private SetupWithoutStartOption setupOnly = new SetupWithoutStartOption();
 
         @Override
         boolean exitsAfterStart() {

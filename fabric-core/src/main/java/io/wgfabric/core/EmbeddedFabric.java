@@ -1,9 +1,9 @@
 package io.wgfabric.core;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.RequestId;
@@ -20,7 +20,7 @@ import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.RejectedRequestAggregator;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import java.security.SecureRandom;
@@ -37,7 +37,7 @@ import java.util.concurrent.locks.LockSupport;
 public final class EmbeddedFabric implements AutoCloseable {
     private static final long RETRY_NANOS = 50_000_000;
 
-    private final ReplicatedFabric fabric;
+    private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
     private final RejectedRequestAggregator rejections;
@@ -46,7 +46,7 @@ public final class EmbeddedFabric implements AutoCloseable {
 
     /** Creates an instance from a manager's components. Applications use the manager or {@link #inMemory} instead. */
     public EmbeddedFabric(
-            ReplicatedFabric fabric,
+            FabricStateReplica fabric,
             ClusterKeyring keyring,
             NetmapPublisher netmaps,
             RejectedRequestAggregator rejections,
@@ -59,7 +59,7 @@ public final class EmbeddedFabric implements AutoCloseable {
         tokens = new TokenIssuer(fabric, keyring);
     }
 
-    private static EmbeddedFabric of(ReplicatedFabric fabric, Bytes sealingKey) {
+    private static EmbeddedFabric of(FabricStateReplica fabric, Bytes sealingKey) {
         SecretCipher sealer = new SecretCipher(sealingKey.toArray());
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
@@ -88,10 +88,10 @@ public final class EmbeddedFabric implements AutoCloseable {
      * @param sealingKey the 32-byte key that encrypts the cluster's secrets; store it separately from the log
      * @throws io.wgfabric.api.CommandRejectedException if the pools are invalid
      * @throws io.wgfabric.core.crypto.CryptoException if the sealing key does not match the existing cluster
-     * @throws ReplicatedLogException if no quorum responds within {@link ReplicatedFabric#TIMEOUT}
+     * @throws ReplicatedLogException if no quorum responds within {@link FabricStateReplica#TIMEOUT}
      */
     public static EmbeddedFabric open(ReplicatedLog log, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
-        ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
+        FabricStateReplica fabric = FabricStateReplica.open(log, clock);
         try {
             if (needsBootstrap(fabric)) {
                 bootstrap(fabric, pools, sealingKey, clock);
@@ -108,7 +108,7 @@ public final class EmbeddedFabric implements AutoCloseable {
      * while members connect.
      */
     private static boolean needsBootstrap(Fabric fabric) {
-        long deadline = System.nanoTime() + ReplicatedFabric.TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + FabricStateReplica.TIMEOUT.toNanos();
         while (fabric.view().cluster().isEmpty()) {
             try {
                 return fabric.freshView().toCompletableFuture().join().cluster().isEmpty();
@@ -138,7 +138,7 @@ public final class EmbeddedFabric implements AutoCloseable {
         Command command = ClusterKeyring.bootstrap(cluster, pools, cipher, admin, clock.instant());
         Outcome outcome = await(fabric.submit(actor, new RequestId("bootstrap:" + cluster), command));
         if (outcome instanceof Outcome.Rejected rejected
-                && rejected.rejection().reason() == Rejection.Reason.ALREADY_BOOTSTRAPPED) {
+                && rejected.rejection().reason() == CommandRejection.Reason.ALREADY_BOOTSTRAPPED) {
             // Another member bootstrapped first, and its cluster has been replicated here.
             return;
         }
@@ -176,7 +176,7 @@ public final class EmbeddedFabric implements AutoCloseable {
         fabric.setAuthorizer(attempt -> authorizer.allow(attempt).thenApply(allowed -> {
             if (!allowed) {
                 String from = attempt.actor().from();
-                rejections.record(attempt.action(), Rejection.Reason.NOT_ALLOWED, from);
+                rejections.record(attempt.action(), CommandRejection.Reason.NOT_ALLOWED, from);
             }
             return allowed;
         }));

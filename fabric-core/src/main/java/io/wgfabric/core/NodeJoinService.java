@@ -2,10 +2,10 @@ package io.wgfabric.core;
 
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
@@ -26,7 +26,7 @@ import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.RejectedRequestAggregator;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.presence.NodePresenceTracker;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.InternalCommand.JoinNode;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
@@ -59,7 +59,7 @@ public final class NodeJoinService {
 
     private static final Duration REPLACEMENT_TIMEOUT = NodePresenceTracker.OFFLINE_AFTER.plusSeconds(2);
 
-    private final ReplicatedFabric fabric;
+    private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
     private final RejectedRequestAggregator rejections;
@@ -68,7 +68,7 @@ public final class NodeJoinService {
     private final Predicate<NodeId> isOffline;
 
     public NodeJoinService(
-            ReplicatedFabric fabric,
+            FabricStateReplica fabric,
             ClusterKeyring keyring,
             NetmapPublisher netmaps,
             RejectedRequestAggregator rejections,
@@ -211,7 +211,7 @@ public final class NodeJoinService {
     private CompletionStage<JoinResponse> rejectInvalid(CryptoException e, String remoteAddress) {
         rejections.record("join", Reason.INVALID, remoteAddress);
         return CompletableFuture.failedFuture(
-                new CommandRejectedException(new Rejection(Reason.INVALID, String.valueOf(e.getMessage()))));
+                new CommandRejectedException(new CommandRejection(Reason.INVALID, String.valueOf(e.getMessage()))));
     }
 
     /**
@@ -227,7 +227,7 @@ public final class NodeJoinService {
     private JoinResponse buildResponse(FabricView view, NodeId id, Revision minRevision, Bytes certificate) {
         Node node = view.node(id)
                 .filter(member -> !member.isQuarantined())
-                .orElseThrow(() -> new CommandRejectedException(new Rejection(
+                .orElseThrow(() -> new CommandRejectedException(new CommandRejection(
                         Reason.NODE_UNKNOWN,
                         "this node was removed or quarantined after it joined; contact the cluster operator")));
         SignedNetmap netmap = node.isPending()

@@ -2,9 +2,9 @@ package io.wgfabric.core;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -14,7 +14,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.manager.ClusterKeyring;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.InternalCommand.CreateToken;
 import java.time.Duration;
 import java.util.List;
@@ -36,10 +36,10 @@ public final class TokenIssuer {
         }
     }
 
-    private final ReplicatedFabric fabric;
+    private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
 
-    public TokenIssuer(ReplicatedFabric fabric, ClusterKeyring keyring) {
+    public TokenIssuer(FabricStateReplica fabric, ClusterKeyring keyring) {
         this.fabric = fabric;
         this.keyring = keyring;
     }
@@ -117,6 +117,6 @@ public final class TokenIssuer {
     }
 
     private static CommandRejectedException invalid(String message) {
-        return new CommandRejectedException(new Rejection(Rejection.Reason.INVALID, message));
+        return new CommandRejectedException(new CommandRejection(CommandRejection.Reason.INVALID, message));
     }
 }

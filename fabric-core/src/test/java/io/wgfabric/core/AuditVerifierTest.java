@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Rejection;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Prefix;
@@ -30,7 +30,7 @@ class AuditVerifierTest {
     @BeforeEach
     void createEntries() {
         for (int i = 0; i < 4; i++) {
-            Command command = new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_EXPIRED, 1);
+            Command command = new InternalCommand.RecordRefusal("join", CommandRejection.Reason.TOKEN_EXPIRED, 1);
             embedded.fabric()
                     .submit(Actor.system("test"), new RequestId("r" + i), command)
                     .toCompletableFuture()

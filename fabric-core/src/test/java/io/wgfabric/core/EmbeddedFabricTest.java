@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
@@ -35,7 +35,7 @@ import io.wgfabric.core.manager.LeaderController;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.NodePresenceTracker;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.replica.ReplicatedStateView;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Heartbeat;
@@ -288,7 +288,7 @@ class EmbeddedFabricTest {
     }
 
     private ReplicatedLog log() {
-        return ((ReplicatedFabric) fabric.fabric()).log();
+        return ((FabricStateReplica) fabric.fabric()).log();
     }
 
     private KeyRotation.Phase phase(JoinResponse node) {
@@ -336,7 +336,8 @@ class EmbeddedFabricTest {
      */
     @Test
     void largeStateIsDigestedEveryThousandRevisions() {
-        try (ReplicatedFabric replicated = ReplicatedFabric.open(new InMemoryReplicatedLog(), InstantSource.system())) {
+        try (FabricStateReplica replicated =
+                FabricStateReplica.open(new InMemoryReplicatedLog(), InstantSource.system())) {
             for (int i = 0; i < 5_500; i++) {
                 if (i == 4_500) {
                     assertEquals(

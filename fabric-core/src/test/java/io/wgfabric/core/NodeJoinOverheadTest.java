@@ -100,7 +100,7 @@ class NodeJoinOverheadTest {
             .text();
 
     private ReplicatedLog countingLog(ReplicatedLog log) {
-        return InterfaceStubFactory.stub(ReplicatedLog.class, (proxy, method, arguments) -> {
+        return JavaProxyStubs.stub(ReplicatedLog.class, (proxy, method, arguments) -> {
             if (method.getName().equals("append")) {
                 commands++;
                 commandBytes += ((byte[]) arguments[0]).length;

@@ -21,7 +21,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.log.ReplicatedLogException;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.InternalCommand;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,8 +48,9 @@ class ExactlyOnceForwardingTest {
     void retryAfterLeaderCrashReturnsOriginalOutcome(@TempDir Path directory) throws Exception {
         LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("once");
         try (RaftMemberProcess a = members.startProcess("a", directory);
-                ReplicatedFabric b = ReplicatedFabric.open(members.newLog("b", directory), InstantSource.system());
-                ReplicatedFabric c = ReplicatedFabric.open(members.newLog("c", directory), InstantSource.system())) {
+                FabricStateReplica b = FabricStateReplica.open(members.newLog("b", directory), InstantSource.system());
+                FabricStateReplica c =
+                        FabricStateReplica.open(members.newLog("c", directory), InstantSource.system())) {
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> "a".equals(b.log().status().leader()));
             get(b.log().addVoter("b", TIMEOUT));
@@ -97,7 +98,7 @@ class ExactlyOnceForwardingTest {
         }
     }
 
-    private static CompletableFuture<Outcome> createToken(ReplicatedFabric fabric, int index) {
+    private static CompletableFuture<Outcome> createToken(FabricStateReplica fabric, int index) {
         Command command = new InternalCommand.CreateToken(
                 TokenId.of(index), Role.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), null, false);
         return fabric.submit(SYSTEM, new RequestId("create-" + index), command).toCompletableFuture();

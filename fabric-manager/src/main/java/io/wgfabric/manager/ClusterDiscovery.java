@@ -2,10 +2,10 @@ package io.wgfabric.manager;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
@@ -171,7 +171,7 @@ final class ClusterDiscovery {
             request = unseal(REQUEST_PURPOSE, body, DiscoveryRequest.class);
         } catch (CryptoException | JacksonException e) {
             String detail = "shared secret mismatch; configure the same secret on all members";
-            ProblemDetails problem = ProblemDetails.of(403, Rejection.Reason.NOT_ALLOWED, detail);
+            ProblemDetails problem = ProblemDetails.of(403, CommandRejection.Reason.NOT_ALLOWED, detail);
             return CompletableFuture.completedFuture(problem.toResponse());
         }
         return responder
@@ -194,7 +194,7 @@ final class ClusterDiscovery {
         if (context.fabric().log().status().connected().contains(existing.id().text())) {
             String message = "manager " + existing.name()
                     + " is already running and has the same name or address as the joining manager";
-            throw new CommandRejectedException(new Rejection(Rejection.Reason.NAME_TAKEN, message));
+            throw new CommandRejectedException(new CommandRejection(CommandRejection.Reason.NAME_TAKEN, message));
         }
         if (!existing.id().equals(request.replaces())) {
             return CompletableFuture.completedFuture(new DiscoveryResponse(null, null, existing.id()));

@@ -10,11 +10,11 @@ import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
@@ -78,7 +78,7 @@ class EmbeddingApiTest {
         return await(fabric.fabric().submit(SHOP, newRequestId(), command));
     }
 
-    private static Rejection.Reason rejectionReason(TestPeer peer, EmbeddedFabric fabric, String token) {
+    private static CommandRejection.Reason rejectionReason(TestPeer peer, EmbeddedFabric fabric, String token) {
         return assertThrows(CommandRejectedException.class, () -> peer.join(fabric, token))
                 .rejection()
                 .reason();
@@ -88,7 +88,7 @@ class EmbeddingApiTest {
     void rejectsExpiredToken() {
         String token = issueToken("acme").text();
         clock.advance(Duration.ofDays(1));
-        assertEquals(Rejection.Reason.TOKEN_EXPIRED, rejectionReason(new TestPeer("box-1"), fabric, token));
+        assertEquals(CommandRejection.Reason.TOKEN_EXPIRED, rejectionReason(new TestPeer("box-1"), fabric, token));
     }
 
     @Test
@@ -181,7 +181,8 @@ class EmbeddingApiTest {
                 ? CompletableFuture.failedFuture(new IOException("database is unavailable"))
                 : CompletableFuture.completedFuture(!attempt.tags().contains("tenant:unpaid")));
 
-        assertEquals(Rejection.Reason.NOT_ALLOWED, rejectionReason(new TestPeer("box-1"), fabric, unpaid.text()));
+        assertEquals(
+                CommandRejection.Reason.NOT_ALLOWED, rejectionReason(new TestPeer("box-1"), fabric, unpaid.text()));
         assertThrows(CompletionException.class, () -> issueToken("unpaid"));
         NodeId nodeId = new TestPeer("box-2").join(fabric, paid).id();
         Throwable failure = assertThrows(CompletionException.class, () -> submit(new Command.RemoveNode(nodeId, "no")))

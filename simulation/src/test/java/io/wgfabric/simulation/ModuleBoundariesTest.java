@@ -105,7 +105,7 @@ final class ModuleBoundariesTest {
                 .haveNameNotMatching(".*\\.(InProcessAgentLauncher|ManagerLauncher)")
                 .should()
                 .dependOnClassesThat()
-                .haveNameMatching("io\\.wgfabric\\.agent\\.(\\w*Store|NetmapFile)")
+                .haveNameMatching("io\\.wgfabric\\.agent\\.(\\w*Store|NetmapCacheFile)")
                 .check(productionClasses);
     }
 

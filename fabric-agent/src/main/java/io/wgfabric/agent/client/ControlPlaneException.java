@@ -1,6 +1,6 @@
 package io.wgfabric.agent.client;
 
-import io.wgfabric.api.Rejection;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
@@ -158,7 +158,7 @@ public final class ControlPlaneException extends RuntimeException {
         return slug.equals(type.slug());
     }
 
-    public boolean is(Rejection.Reason reason) {
+    public boolean is(CommandRejection.Reason reason) {
         return slug.equals(reason.slug());
     }
 

@@ -2,7 +2,7 @@ package io.wgfabric.agent.firewall;
 
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.access.TrafficEndpoint;
+import io.wgfabric.core.access.TrafficSourceOrDestination;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -251,7 +251,7 @@ public final class ForwardingConfigurator {
         String subnets = set(config.localSubnets().stream().filter(network -> network.length() > 0), v4);
         String outsideSubnets = subnets.isEmpty() ? "" : daddr + "!= " + subnets;
         return isExit(config, v4)
-                ? outsideSubnets + daddr + set(TrafficEndpoint.NON_INTERNET_PREFIXES.stream(), v4)
+                ? outsideSubnets + daddr + set(TrafficSourceOrDestination.NON_INTERNET_PREFIXES.stream(), v4)
                 : outsideSubnets;
     }
 

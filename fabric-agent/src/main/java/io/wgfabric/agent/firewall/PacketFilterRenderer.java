@@ -5,7 +5,7 @@ import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.PortRange.Protocol;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.access.FilterRule;
-import io.wgfabric.core.access.TrafficEndpoint;
+import io.wgfabric.core.access.TrafficSourceOrDestination;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -149,7 +149,7 @@ final class PacketFilterRenderer {
                 matches.add(daddr + subnets);
             }
             if (destinations.stream().anyMatch(network -> network.length() == 0 && network.isV4() == v4)) {
-                matches.add(daddr + "!= " + namedSet(TrafficEndpoint.NON_INTERNET_PREFIXES, v4));
+                matches.add(daddr + "!= " + namedSet(TrafficSourceOrDestination.NON_INTERNET_PREFIXES, v4));
             }
         }
         return matches;

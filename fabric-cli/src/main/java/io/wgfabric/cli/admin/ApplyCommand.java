@@ -60,7 +60,7 @@ public final class ApplyCommand extends AbstractApiCommand {
     @Override
     protected void run() throws IOException {
         ClusterConfig desired = ClusterConfig.read(file);
-        ConfigChangePlan plan = new ConfigChangePlan(new LiveClusterConfig(client.api()), desired);
+        ConfigChangePlan plan = new ConfigChangePlan(new CurrentClusterConfig(client.api()), desired);
         List<ConfigChangePlan.Step> steps = plan.steps();
         List<String> lines = steps.stream().map(ConfigChangePlan.Step::text).toList();
         if (printer.isTable()) {
@@ -187,7 +187,7 @@ public final class ApplyCommand extends AbstractApiCommand {
     public static final class ExportCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            JsonNode cluster = ClusterConfig.toTree(new LiveClusterConfig(client.api()).export());
+            JsonNode cluster = ClusterConfig.toTree(new CurrentClusterConfig(client.api()).export());
             printer.print(cluster, () -> YamlCodec.format(cluster));
         }
     }

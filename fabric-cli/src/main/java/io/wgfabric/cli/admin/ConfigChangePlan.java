@@ -52,12 +52,12 @@ final class ConfigChangePlan {
 
     record CreateOperatorStep(String text, String name, Operator.AccessLevel access) implements Step {}
 
-    private final LiveClusterConfig live;
+    private final CurrentClusterConfig live;
     private final List<Step> steps = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
     private @Nullable AccessPolicy testablePolicy;
 
-    ConfigChangePlan(LiveClusterConfig live, ClusterConfig file) {
+    ConfigChangePlan(CurrentClusterConfig live, ClusterConfig file) {
         this.live = live;
         SortedMap<String, NodeConfig> nodes = new TreeMap<>(orEmpty(file.nodes()));
         nodes.keySet().stream()
@@ -146,12 +146,12 @@ final class ConfigChangePlan {
     /** Plans enabling or disabling a node's hub role. Hubs are added before the topology changes and removed after. */
     private void planHub(String name, NodeConfig desired, boolean hub) {
         NodeInfo node = node(name);
-        boolean manager = LiveClusterConfig.isManager(node);
+        boolean manager = CurrentClusterConfig.isManager(node);
         if (Objects.requireNonNullElse(desired.hub(), manager) != hub
                 || node.forwarding().hub() == hub) {
             return;
         }
-        if (hub && !manager && Collections.disjoint(LiveClusterConfig.advertisedRoutes(node), live.pools)) {
+        if (hub && !manager && Collections.disjoint(CurrentClusterConfig.advertisedRoutes(node), live.pools)) {
             notes.add("node " + name + " cannot be a hub until 'fabric peer advertise-routes hub' is run on it");
         } else {
             addNodeUpdate(name, hub ? "hub" : "not a hub", (api, id) -> api.setHub(id, hub));
@@ -177,8 +177,8 @@ final class ConfigChangePlan {
     private void planRoutes(SortedMap<String, NodeConfig> nodes) {
         List<Runnable> additions = new ArrayList<>();
         nodes.forEach((name, desired) -> {
-            Set<Prefix> approved = LiveClusterConfig.approvedRoutes(node(name));
-            List<Prefix> advertised = LiveClusterConfig.advertisedRoutes(node(name));
+            Set<Prefix> approved = CurrentClusterConfig.approvedRoutes(node(name));
+            List<Prefix> advertised = CurrentClusterConfig.advertisedRoutes(node(name));
             List<Prefix> target = new ArrayList<>();
             for (Prefix subnet : orEmpty(desired.routes())) {
                 if (advertised.contains(subnet) || node(name).device() != null) {

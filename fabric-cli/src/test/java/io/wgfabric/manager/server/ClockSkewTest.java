@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
@@ -152,7 +152,7 @@ class ClockSkewTest extends ClusterTestBase {
         await().atMost(TIMEOUT)
                 .ignoreExceptions()
                 .until(() -> notBefore(nodeDirectory).isAfter(Instant.now()));
-        submit(first, "meanwhile", new InternalCommand.RecordRefusal("test", Rejection.Reason.INVALID, 1))
+        submit(first, "meanwhile", new InternalCommand.RecordRefusal("test", CommandRejection.Reason.INVALID, 1))
                 .orThrow();
         assertUnaffected(view(first), peer, quarantineEnd);
 
@@ -206,7 +206,7 @@ class ClockSkewTest extends ClusterTestBase {
         ManagerServer manager = cluster.init("m1", environment(clock));
         TestCluster.issueToken(manager, Role.PEER, 1);
         clock.offset = Duration.ofDays(2);
-        submit(manager, "ahead", new InternalCommand.RecordRefusal("test", Rejection.Reason.INVALID, 1))
+        submit(manager, "ahead", new InternalCommand.RecordRefusal("test", CommandRejection.Reason.INVALID, 1))
                 .orThrow();
         clock.offset = Duration.ZERO;
         assertEquals("expired", runCli("token", "list").at("/0/state").asString());

@@ -17,7 +17,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.ReplicatedLogException;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.model.CommandEnvelope;
@@ -48,7 +48,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
     private static void awaitUpgraded(ManagerServer server) {
         await().until(() -> server.fabric().log().status().connected().size() == 3);
         // Wait longer than the command timeout, after which the manager resubmits its feature level.
-        await().atMost(ReplicatedFabric.TIMEOUT.multipliedBy(3))
+        await().atMost(FabricStateReplica.TIMEOUT.multipliedBy(3))
                 .until(() ->
                         Objects.requireNonNull(server.self().services()).maxFeatureLevel() == FeatureLevels.LATEST);
     }

@@ -14,13 +14,14 @@ import java.util.TreeSet;
 /** Compiles an access policy into per-node packet filters for a fixed set of nodes. Not thread-safe. */
 public final class PacketFilterCompiler {
     private final List<AccessRule> rules;
-    private final Collection<TrafficEndpoint> nodes;
+    private final Collection<TrafficSourceOrDestination> nodes;
     private final List<Prefix> pools;
 
     private final Map<Integer, List<Prefix>> sourcesByRuleIndex = new HashMap<>();
 
     /** Creates a compiler for ACL rules whose groups are already expanded. The pools must cover all nodes. */
-    public PacketFilterCompiler(List<AccessRule> rules, Collection<TrafficEndpoint> nodes, List<Prefix> pools) {
+    public PacketFilterCompiler(
+            List<AccessRule> rules, Collection<TrafficSourceOrDestination> nodes, List<Prefix> pools) {
         this.rules = List.copyOf(rules);
         this.nodes = nodes;
         this.pools = List.copyOf(pools);
@@ -30,7 +31,7 @@ public final class PacketFilterCompiler {
      * Returns the firewall allow rules for traffic to a node and its subnets. The subnet routes of an exit node include
      * a /0.
      */
-    public List<FilterRule> compile(TrafficEndpoint node, List<Prefix> subnetRoutes) {
+    public List<FilterRule> compile(TrafficSourceOrDestination node, List<Prefix> subnetRoutes) {
         List<FilterRule> filter = new ArrayList<>();
         for (int i = 0; i < rules.size(); i++) {
             AccessRule rule = rules.get(i);
@@ -52,7 +53,7 @@ public final class PacketFilterCompiler {
      * Returns the firewall allow rules for traffic to agentless WireGuard clients. Their gateway enforces the rules,
      * which also cover the clients' subnets.
      */
-    public List<FilterRule> compileForDevices(List<TrafficEndpoint> devices, List<Prefix> subnetRoutes) {
+    public List<FilterRule> compileForDevices(List<TrafficSourceOrDestination> devices, List<Prefix> subnetRoutes) {
         List<FilterRule> filter = new ArrayList<>();
         for (int i = 0; i < rules.size(); i++) {
             AccessRule rule = rules.get(i);

@@ -32,10 +32,10 @@ public final class PolicyEvaluator {
 
     private final AccessPolicy policy;
     private final List<AccessRule> rules;
-    private final Collection<TrafficEndpoint> nodes;
+    private final Collection<TrafficSourceOrDestination> nodes;
 
     /** Creates an evaluator for an access policy. The policy must have no {@link AccessPolicy#validationError}. */
-    public PolicyEvaluator(AccessPolicy policy, Collection<TrafficEndpoint> nodes) {
+    public PolicyEvaluator(AccessPolicy policy, Collection<TrafficSourceOrDestination> nodes) {
         this.policy = policy;
         rules = policy.expandedRules();
         this.nodes = List.copyOf(nodes);
@@ -51,7 +51,8 @@ public final class PolicyEvaluator {
     public record ConnectivityChange(long pairs, long newlyDenied, long newlyAllowed) {}
 
     /** Returns the zero-based index of the first rule that allows the traffic on all of the given ports. */
-    public OptionalInt firstMatchingRule(TrafficEndpoint from, TrafficEndpoint to, PortRange ports) {
+    public OptionalInt firstMatchingRule(
+            TrafficSourceOrDestination from, TrafficSourceOrDestination to, PortRange ports) {
         return IntStream.range(0, rules.size())
                 .filter(i -> rules.get(i).allows(ports)
                         && from.matches(rules.get(i).from())
@@ -66,8 +67,8 @@ public final class PolicyEvaluator {
         for (AccessTest test : policy.tests()) {
             number++;
             String failed = "test " + number + " failed: " + test.from();
-            List<TrafficEndpoint> from = resolve(test.from());
-            List<TrafficEndpoint> to = resolve(test.to());
+            List<TrafficSourceOrDestination> from = resolve(test.from());
+            List<TrafficSourceOrDestination> to = resolve(test.to());
             for (PortRange ports : orEmpty(test.allow())) {
                 if (!isAllowed(from, to, ports, true)) {
                     failures.add(failed + " cannot reach " + test.to() + " on " + ports);
@@ -87,24 +88,24 @@ public final class PolicyEvaluator {
     }
 
     /** Returns the nodes or subnets that an ACL selector matches. A selector without a match yields a placeholder. */
-    private List<TrafficEndpoint> resolve(PolicySelector selector) {
-        List<TrafficEndpoint> endpoints = new ArrayList<>();
+    private List<TrafficSourceOrDestination> resolve(PolicySelector selector) {
+        List<TrafficSourceOrDestination> endpoints = new ArrayList<>();
         for (PolicySelector member : policy.expandGroups(List.of(selector))) {
-            List<TrafficEndpoint> matchingNodes =
+            List<TrafficSourceOrDestination> matchingNodes =
                     nodes.stream().filter(node -> node.matches(member)).toList();
             endpoints.addAll(matchingNodes.isEmpty() ? List.of(placeholder(member)) : matchingNodes);
         }
         return endpoints;
     }
 
-    private static TrafficEndpoint placeholder(PolicySelector selector) {
+    private static TrafficSourceOrDestination placeholder(PolicySelector selector) {
         return switch (selector.kind()) {
-            case TAG -> new TrafficEndpoint(null, Role.PEER, Set.of(selector.value()), List.of());
-            case NODE -> new TrafficEndpoint(new NodeName(selector.value()), Role.PEER, Set.of(), List.of());
-            case ROLE -> new TrafficEndpoint(null, selector.role(), Set.of(), List.of());
-            case NETWORK -> TrafficEndpoint.of(selector.prefix());
-            case INTERNET -> new TrafficEndpoint(null, null, Set.of(), List.of());
-            case ANY, GROUP -> new TrafficEndpoint(null, Role.PEER, Set.of(), List.of());
+            case TAG -> new TrafficSourceOrDestination(null, Role.PEER, Set.of(selector.value()), List.of());
+            case NODE -> new TrafficSourceOrDestination(new NodeName(selector.value()), Role.PEER, Set.of(), List.of());
+            case ROLE -> new TrafficSourceOrDestination(null, selector.role(), Set.of(), List.of());
+            case NETWORK -> TrafficSourceOrDestination.of(selector.prefix());
+            case INTERNET -> new TrafficSourceOrDestination(null, null, Set.of(), List.of());
+            case ANY, GROUP -> new TrafficSourceOrDestination(null, Role.PEER, Set.of(), List.of());
         };
     }
 
@@ -112,7 +113,10 @@ public final class PolicyEvaluator {
      * Returns whether the policy allows the given traffic. A partial match suffices unless {@code requireAll} is set.
      */
     private boolean isAllowed(
-            List<TrafficEndpoint> from, List<TrafficEndpoint> to, PortRange ports, boolean requireAll) {
+            List<TrafficSourceOrDestination> from,
+            List<TrafficSourceOrDestination> to,
+            PortRange ports,
+            boolean requireAll) {
         List<AccessRule> relevantRules = rules.stream()
                 .filter(rule -> orAll(rule.ports()).stream().anyMatch(ports::overlaps))
                 .toList();
@@ -126,7 +130,8 @@ public final class PolicyEvaluator {
                         .allMatch(target -> ports.isCoveredBy(allowedPorts(relevantRules, source, target))));
     }
 
-    private static Set<BitSet> distinctMatches(List<AccessRule> rules, List<TrafficEndpoint> ends, boolean asSource) {
+    private static Set<BitSet> distinctMatches(
+            List<AccessRule> rules, List<TrafficSourceOrDestination> ends, boolean asSource) {
         return ends.stream().map(end -> matchingRules(rules, end, asSource)).collect(Collectors.toSet());
     }
 
@@ -138,7 +143,7 @@ public final class PolicyEvaluator {
      * Returns the indexes of the rules that match an endpoint. {@code asSource} selects whether to match each rule's
      * source or its destination.
      */
-    private static BitSet matchingRules(List<AccessRule> rules, TrafficEndpoint endpoint, boolean asSource) {
+    private static BitSet matchingRules(List<AccessRule> rules, TrafficSourceOrDestination endpoint, boolean asSource) {
         BitSet matches = new BitSet(rules.size());
         for (int i = 0; i < rules.size(); i++) {
             AccessRule rule = rules.get(i);
@@ -160,7 +165,7 @@ public final class PolicyEvaluator {
                 ? List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.ANY), null))
                 : previous.expandedRules();
         Map<EquivalentNodeGroup, Integer> classSizes = new HashMap<>();
-        for (TrafficEndpoint node : nodes) {
+        for (TrafficSourceOrDestination node : nodes) {
             EquivalentNodeGroup nodeClass = new EquivalentNodeGroup(
                     matchingRules(rules, node, true),
                     matchingRules(rules, node, false),

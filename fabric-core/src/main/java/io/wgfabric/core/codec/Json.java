@@ -75,13 +75,13 @@ public final class Json {
         module.addSerializer(Node.class, new ValueSerializer<Node>() {
             @Override
             public void serialize(Node value, JsonGenerator out, SerializationContext context) {
-                context.writeValue(out, SerializedNode.of(value));
+                context.writeValue(out, NodeJsonFormat.of(value));
             }
         });
         module.addDeserializer(Node.class, new ValueDeserializer<Node>() {
             @Override
             public Node deserialize(JsonParser in, DeserializationContext context) {
-                return context.readValue(in, SerializedNode.class).toNode();
+                return context.readValue(in, NodeJsonFormat.class).toNode();
             }
         });
         return module;

@@ -101,7 +101,7 @@ abstract class JsonTypeAdapter {
         }
         if (type == Node.class) {
             return new ConvertingAdapter<>(
-                    Node.class, SerializedNode.class, SerializedNode::of, SerializedNode::toNode);
+                    Node.class, NodeJsonFormat.class, NodeJsonFormat::of, NodeJsonFormat::toNode);
         }
         for (Class<?> supertype : type.getInterfaces()) {
             if (supertype != Comparable.class) {

@@ -13,8 +13,8 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.SealingKeyState;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.model.AddressAllocator;
 import io.wgfabric.core.state.model.AuditLogHashChain;
@@ -59,7 +59,7 @@ record StateSnapshot(
         List<AuditEntry> audit,
         List<RemovedManager> removedManagers,
         @Nullable List<RemovedNode> removedNodes,
-        @Nullable SortedMap<SigningKeyType, SigningKeyGenerations> signing,
+        @Nullable SortedMap<SigningKeyType, SigningKeyVersions> signing,
         @Nullable Instant running,
         @Nullable AuditLogSnapshot routine) {
     private static final int VERSION = 1;

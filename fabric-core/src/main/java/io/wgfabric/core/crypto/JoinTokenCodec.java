@@ -1,7 +1,7 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.Rejection;
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import java.nio.charset.StandardCharsets;
@@ -79,7 +79,7 @@ public final class JoinTokenCodec {
     public sealed interface Verification {
         record Valid(JoinToken token) implements Verification {}
 
-        record Invalid(Rejection rejection) implements Verification {}
+        record Invalid(CommandRejection rejection) implements Verification {}
     }
 
     public Verification verify(String text) {
@@ -116,6 +116,6 @@ public final class JoinTokenCodec {
     }
 
     private static Verification invalid(Reason reason, String message) {
-        return new Verification.Invalid(new Rejection(reason, message));
+        return new Verification.Invalid(new CommandRejection(reason, message));
     }
 }

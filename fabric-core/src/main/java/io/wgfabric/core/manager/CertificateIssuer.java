@@ -1,8 +1,8 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.Rejection;
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -50,7 +50,7 @@ public final class CertificateIssuer {
     }
 
     private static CommandRejectedException invalid(String message) {
-        return new CommandRejectedException(new Rejection(Reason.INVALID, message));
+        return new CommandRejectedException(new CommandRejection(Reason.INVALID, message));
     }
 
     public static X509Certificate issue(ClusterKeyring keyring, Node node, PublicKey subject, InstantSource clock) {

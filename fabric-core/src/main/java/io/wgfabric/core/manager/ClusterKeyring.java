@@ -5,8 +5,8 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Operator;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.crypto.CaPin;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -50,15 +50,15 @@ public final class ClusterKeyring {
     private static final Logger LOGGER = System.getLogger(ClusterKeyring.class.getName());
 
     private record DecryptedSigningKeys(
-            SigningKeyGenerations tokenKeys,
-            SigningKeyGenerations netmapKeys,
-            SigningKeyGenerations caKeys,
+            SigningKeyVersions tokenKeys,
+            SigningKeyVersions netmapKeys,
+            SigningKeyVersions caKeys,
             JoinTokenCodec tokens,
             NetmapSigner signer,
             CertificateAuthority ca) {}
 
     /** The trusted CA certificates at one point in time. */
-    private record TrustState(SigningKeyGenerations caKeys, TrustBundle trustBundle) {}
+    private record TrustState(SigningKeyVersions caKeys, TrustBundle trustBundle) {}
 
     private final ClusterId cluster;
     private final Duration nodeCertLifetime;
@@ -127,8 +127,8 @@ public final class ClusterKeyring {
 
     private static DecryptedSigningKeys unsealKeys(
             ClusterId cluster, TrustState trust, Duration nodeCertLifetime, FabricView view, SecretCipher sealer) {
-        SigningKeyGenerations tokenKeys = view.signingKeyGenerations(SigningKeyType.TOKEN);
-        SigningKeyGenerations netmapKeys = view.signingKeyGenerations(SigningKeyType.CONFIG);
+        SigningKeyVersions tokenKeys = view.signingKeyGenerations(SigningKeyType.TOKEN);
+        SigningKeyVersions netmapKeys = view.signingKeyGenerations(SigningKeyType.CONFIG);
         List<PublicKey> verifyingKeys = new ArrayList<>();
         for (int generation = tokenKeys.newest(); generation >= tokenKeys.oldest(); generation--) {
             String name = SigningKeyHandler.keyName(SigningKeyType.TOKEN, generation);

@@ -15,7 +15,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.PresharedKeyDerivation;
 import io.wgfabric.core.crypto.PresharedKeyDerivation.PeerKey;
 import io.wgfabric.core.crypto.SecretCipher;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
 import io.wgfabric.core.state.PresharedKeyHandler;
 import io.wgfabric.core.wire.PresharedKeyRequest;
@@ -32,10 +32,10 @@ import java.util.function.Function;
 
 /** Enables and disables WireGuard pre-shared keys (PSKs), and issues them to nodes. Thread-safe. */
 public final class PresharedKeyIssuer {
-    private final ReplicatedFabric fabric;
+    private final FabricStateReplica fabric;
     private final Function<FabricView, Bytes> sealingKey;
 
-    public PresharedKeyIssuer(ReplicatedFabric fabric, Function<FabricView, Bytes> sealingKey) {
+    public PresharedKeyIssuer(FabricStateReplica fabric, Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.sealingKey = sealingKey;
     }
@@ -55,7 +55,7 @@ public final class PresharedKeyIssuer {
                 return set.keys();
             }
         }
-        throw ReplicatedFabric.requestIdReused();
+        throw FabricStateReplica.requestIdReused();
     }
 
     private static PresharedKeyState keys(FabricView view) {

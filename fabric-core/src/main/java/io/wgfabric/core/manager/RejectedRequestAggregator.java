@@ -1,7 +1,7 @@
 package io.wgfabric.core.manager;
 
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;

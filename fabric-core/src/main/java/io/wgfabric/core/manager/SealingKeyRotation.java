@@ -13,7 +13,7 @@ import io.wgfabric.api.security.SealingKeyState;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.crypto.SecretCipher;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.InternalCommand.RotateSealingKey;
 import java.util.Arrays;
 import java.util.TreeMap;
@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class SealingKeyRotation {
-    private final ReplicatedFabric fabric;
+    private final FabricStateReplica fabric;
     private final Function<FabricView, Bytes> sealingKey;
 
-    public SealingKeyRotation(ReplicatedFabric fabric, Function<FabricView, Bytes> sealingKey) {
+    public SealingKeyRotation(FabricStateReplica fabric, Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.sealingKey = sealingKey;
     }
@@ -52,7 +52,7 @@ public final class SealingKeyRotation {
                         rotated.generation(), fabric.view().sealingKeyState().wrapped());
             }
         }
-        throw ReplicatedFabric.requestIdReused();
+        throw FabricStateReplica.requestIdReused();
     }
 
     private RotateSealingKey command(FabricView view) {

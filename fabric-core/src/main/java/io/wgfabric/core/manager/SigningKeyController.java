@@ -2,8 +2,8 @@ package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
@@ -45,7 +45,7 @@ final class SigningKeyController {
     }
 
     private void advance(FabricView view, SigningKeyType key) {
-        SigningKeyGenerations keys = view.signingKeyGenerations(key);
+        SigningKeyVersions keys = view.signingKeyGenerations(key);
         if (keys.isStable() || !pending.toCompletableFuture().isDone()) {
             return;
         }
@@ -60,7 +60,7 @@ final class SigningKeyController {
     }
 
     /** Returns whether the previous signing key can be retired. Nothing that is still valid may depend on that key. */
-    private boolean canRetire(FabricView view, SigningKeyType key, SigningKeyGenerations keys) {
+    private boolean canRetire(FabricView view, SigningKeyType key, SigningKeyVersions keys) {
         return switch (key) {
             case CONFIG -> hasOverlapElapsed(keys, NETMAP_KEY_OVERLAP);
             case TOKEN -> hasNoUsableToken(view, keys.since());
@@ -68,7 +68,7 @@ final class SigningKeyController {
         };
     }
 
-    private boolean hasOverlapElapsed(SigningKeyGenerations keys, Duration overlap) {
+    private boolean hasOverlapElapsed(SigningKeyVersions keys, Duration overlap) {
         return !clock.instant().isBefore(keys.since().plus(overlap));
     }
 

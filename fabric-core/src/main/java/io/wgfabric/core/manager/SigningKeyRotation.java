@@ -2,23 +2,23 @@ package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.state.SigningKeyHandler;
 import java.security.KeyPair;
@@ -35,13 +35,13 @@ import java.util.function.Function;
  * certifies it. A new CA is announced in the netmap. Thread-safe.
  */
 public final class SigningKeyRotation {
-    private final ReplicatedFabric fabric;
+    private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
     private final Function<FabricView, Bytes> sealingKey;
     private final InstantSource clock;
 
     public SigningKeyRotation(
-            ReplicatedFabric fabric,
+            FabricStateReplica fabric,
             ClusterKeyring keyring,
             Function<FabricView, Bytes> sealingKey,
             InstantSource clock) {
@@ -55,12 +55,12 @@ public final class SigningKeyRotation {
      * Starts rotating a signing key. Completes with the new key generations, or fails with
      * {@link io.wgfabric.api.CommandRejectedException}. A retry with the same request ID does not generate another key.
      */
-    public CompletionStage<SigningKeyGenerations> rotate(Actor actor, RequestId request, SigningKeyType key) {
+    public CompletionStage<SigningKeyVersions> rotate(Actor actor, RequestId request, SigningKeyType key) {
         return fabric.submitOnce(actor, request, view -> rotateCommand(view, key))
                 .thenApply(outcome -> resultOf(outcome.orThrow(), key));
     }
 
-    private static SigningKeyGenerations resultOf(Outcome.Accepted outcome, SigningKeyType key) {
+    private static SigningKeyVersions resultOf(Outcome.Accepted outcome, SigningKeyType key) {
         for (Event event : outcome.events()) {
             if (event instanceof Event.SigningKeyChanged changed
                     && changed.key() == key
@@ -68,7 +68,7 @@ public final class SigningKeyRotation {
                 return changed.keys();
             }
         }
-        throw ReplicatedFabric.requestIdReused();
+        throw FabricStateReplica.requestIdReused();
     }
 
     private RotateSigningKey rotateCommand(FabricView view, SigningKeyType key) {
@@ -120,7 +120,7 @@ public final class SigningKeyRotation {
         CertificateAuthority ca = keyring.ca();
         Bytes activeCertificate = Netmap.caCertificates(view).get(0).certificate();
         if (!Certificates.encode(ca.certificate()).equals(activeCertificate)) {
-            throw new CommandRejectedException(new Rejection(
+            throw new CommandRejectedException(new CommandRejection(
                     Reason.SEALING_OUTDATED, "this manager cannot decrypt the latest CA key yet; retry the request"));
         }
         return ca;
@@ -133,7 +133,7 @@ public final class SigningKeyRotation {
     /**
      * Retires an old signing key immediately, invalidating everything that it signed. Completes like {@link #rotate}.
      */
-    public CompletionStage<SigningKeyGenerations> retire(
+    public CompletionStage<SigningKeyVersions> retire(
             Actor actor, RequestId request, SigningKeyType key, int generation) {
         return fabric.submit(actor, request, new RetireSigningKey(key, generation))
                 .thenApply(outcome -> {

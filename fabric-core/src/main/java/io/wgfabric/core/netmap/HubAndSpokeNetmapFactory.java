@@ -10,7 +10,7 @@ import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.access.PacketFilterCompiler;
-import io.wgfabric.core.access.TrafficEndpoint;
+import io.wgfabric.core.access.TrafficSourceOrDestination;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -45,8 +45,8 @@ public final class HubAndSpokeNetmapFactory {
         header = Netmap.of(cluster, view, List.of());
         policyTags = Netmap.policyTags(cluster);
         List<AccessRule> rules = header.rules();
-        Stream<TrafficEndpoint> active =
-                view.nodes().stream().filter(Node::isActive).map(TrafficEndpoint::of);
+        Stream<TrafficSourceOrDestination> active =
+                view.nodes().stream().filter(Node::isActive).map(TrafficSourceOrDestination::of);
         filters = rules == null ? null : new PacketFilterCompiler(rules, active.toList(), cluster.pools());
         List<Prefix> spokeRoutes = new ArrayList<>();
         for (Node node : cluster.gateways() == null ? view.routers() : view.nodes()) {
@@ -115,7 +115,8 @@ public final class HubAndSpokeNetmapFactory {
         members.sort(Comparator.comparing(Member::id));
         List<FilterRule> filter = filters == null
                 ? null
-                : filters.compile(TrafficEndpoint.of(self), self.routing().activeRoutes());
+                : filters.compile(
+                        TrafficSourceOrDestination.of(self), self.routing().activeRoutes());
         return header.with(header.revision(), members, new Netmap.SpokeConfig(node, routes, filter));
     }
 }

@@ -22,11 +22,11 @@ import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.access.PacketFilterCompiler;
-import io.wgfabric.core.access.TrafficEndpoint;
+import io.wgfabric.core.access.TrafficSourceOrDestination;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.state.SigningKeyHandler;
@@ -179,8 +179,8 @@ public record Netmap(
 
     /** Returns whether the access policy lets {@code from} reach at least one port of {@code to}. */
     public boolean allowsAnyPort(Member from, Member to) {
-        TrafficEndpoint source = from.flowEndpoint();
-        TrafficEndpoint target = to.flowEndpoint();
+        TrafficSourceOrDestination source = from.flowEndpoint();
+        TrafficSourceOrDestination target = to.flowEndpoint();
         return rules == null
                 || rules.stream().anyMatch(rule -> source.matches(rule.from()) && target.matches(rule.to()));
     }
@@ -318,8 +318,8 @@ public record Netmap(
             return routes == null ? List.of() : routes;
         }
 
-        private TrafficEndpoint flowEndpoint() {
-            return TrafficEndpoint.of(name, role, tags == null ? Set.of() : tags, addresses);
+        private TrafficSourceOrDestination flowEndpoint() {
+            return TrafficSourceOrDestination.of(name, role, tags == null ? Set.of() : tags, addresses);
         }
 
         /** Returns whether this member forwards traffic between other nodes. Mirrors {@link Node#isHub()}. */
@@ -390,7 +390,7 @@ public record Netmap(
      */
     public static List<CaCertificate> caCertificates(FabricView view) {
         Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"));
-        SigningKeyGenerations keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
+        SigningKeyVersions keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
         CaCertificate oldest = new CaCertificate(keys.oldest(), cluster.caCertificate(), null);
         if (keys.isStable()) {
             return List.of(oldest);

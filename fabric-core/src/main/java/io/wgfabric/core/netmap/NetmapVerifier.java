@@ -64,7 +64,7 @@ public final class NetmapVerifier {
             for (String delta : signed.deltas()) {
                 verified = applyDelta(verified, delta, minSignerGeneration);
             }
-        } catch (NetmapGapException e) {
+        } catch (MissedNetmapDeltaException e) {
             throw new CryptoException(
                     "network configuration is invalid: the updates sent with it are for a different configuration", e);
         }
@@ -87,7 +87,7 @@ public final class NetmapVerifier {
         for (int i = 0; i < stored.deltas().size(); i++) {
             try {
                 verified = applyDelta(verified, stored.deltas().get(i), 1);
-            } catch (CryptoException | NetmapGapException e) {
+            } catch (CryptoException | MissedNetmapDeltaException e) {
                 return new RestoreResult(verified, i, e.getMessage());
             }
         }
@@ -98,7 +98,7 @@ public final class NetmapVerifier {
      * Verifies a delta and applies it to a verified netmap.
      *
      * @throws CryptoException if the delta fails verification or is not newer than the netmap
-     * @throws NetmapGapException if the delta is authentic but does not apply to the netmap
+     * @throws MissedNetmapDeltaException if the delta is authentic but does not apply to the netmap
      */
     public VerifiedNetmap applyDelta(VerifiedNetmap base, String line, int minSignerGeneration) {
         try {
@@ -119,7 +119,7 @@ public final class NetmapVerifier {
                         + " its signature does not match the expected signer " + base.signer());
             }
             return applyVerified(base, JsonRecordCodec.read(signed.payload(), NetmapDelta.class));
-        } catch (CryptoException | NetmapGapException e) {
+        } catch (CryptoException | MissedNetmapDeltaException e) {
             throw e;
         } catch (GeneralSecurityException | RuntimeException e) {
             throw new CryptoException("cannot verify the incremental netmap update", e);
@@ -141,14 +141,14 @@ public final class NetmapVerifier {
                     + "trusted CAs); only a full netmap may do that");
         }
         if (delta.epoch() != current.epoch() || current.revision().isBefore(delta.previous())) {
-            throw new NetmapGapException("cannot update the network configuration to " + delta.stateVersion()
+            throw new MissedNetmapDeltaException("cannot update the network configuration to " + delta.stateVersion()
                     + ": the update requires at least revision " + delta.previous()
                     + " of the same epoch, but this node has " + current.stateVersion());
         }
         NetmapWithDigest next = base.digested().apply(delta);
         if (!next.digest().equals(delta.digest())) {
-            throw new NetmapGapException("cannot update this node's netmap from " + current.stateVersion() + " to "
-                    + delta.stateVersion() + ": digest mismatch after applying the delta");
+            throw new MissedNetmapDeltaException("cannot update this node's netmap from " + current.stateVersion()
+                    + " to " + delta.stateVersion() + ": digest mismatch after applying the delta");
         }
         return base.with(next);
     }

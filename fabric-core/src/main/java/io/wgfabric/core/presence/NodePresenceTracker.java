@@ -4,7 +4,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.core.wire.DeviceTunnelReport;
+import io.wgfabric.core.wire.AgentlessDeviceStatus;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
@@ -128,7 +128,7 @@ public final class NodePresenceTracker {
     }
 
     /** A device's latest WireGuard handshake with any gateway, and when it was reported. */
-    public record DeviceSession(NodeId gateway, Instant at, DeviceTunnelReport report) {
+    public record DeviceSession(NodeId gateway, Instant at, AgentlessDeviceStatus report) {
         /** The lifetime of a WireGuard session (REJECT_AFTER_TIME). */
         private static final Duration SESSION_LIFETIME = Duration.ofMinutes(3);
 
@@ -216,7 +216,7 @@ public final class NodePresenceTracker {
         missingSince.remove(node);
         Heartbeat.ForwardingReport carrying = latest.heartbeat().carrying();
         if (carrying != null) {
-            for (DeviceTunnelReport report : carrying.devices()) {
+            for (AgentlessDeviceStatus report : carrying.devices()) {
                 deviceSessions.merge(
                         report.device(), new DeviceSession(node, latest.at(), report), DeviceSession::newer);
             }

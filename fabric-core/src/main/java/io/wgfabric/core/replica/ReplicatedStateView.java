@@ -17,8 +17,8 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.SealingKeyState;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.state.model.FabricState;
@@ -150,8 +150,8 @@ public record ReplicatedStateView(FabricState state) implements FabricView {
     }
 
     @Override
-    public SigningKeyGenerations signingKeyGenerations(SigningKeyType key) {
-        return state.keyring().signing().getOrDefault(key, SigningKeyGenerations.INITIAL);
+    public SigningKeyVersions signingKeyGenerations(SigningKeyType key) {
+        return state.keyring().signing().getOrDefault(key, SigningKeyVersions.INITIAL);
     }
 
     @Override

@@ -5,8 +5,8 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command.SetPolicy;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.policy.AccessPolicy;

@@ -7,8 +7,8 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command.AddPool;
 import io.wgfabric.api.Command.ReleaseAddress;
 import io.wgfabric.api.Command.ReserveAddress;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -57,7 +57,7 @@ final class AddressAllocationHandler {
         if (error != null) {
             return rejected(command.pool(), Reason.INVALID, error);
         }
-        Prefix overlappingRoute = RoutingHandler.findOverlappingRoute(tx, command.pool());
+        Prefix overlappingRoute = SubnetRoutingHandler.findOverlappingRoute(tx, command.pool());
         if (overlappingRoute != null) {
             String template = "%s overlaps the approved subnet route %s";
             return rejected(command.pool(), Reason.ADDRESS_TAKEN, template, command.pool(), overlappingRoute);

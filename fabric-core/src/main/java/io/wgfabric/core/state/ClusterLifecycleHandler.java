@@ -4,8 +4,8 @@ import static io.wgfabric.core.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.Cluster;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Prefix;

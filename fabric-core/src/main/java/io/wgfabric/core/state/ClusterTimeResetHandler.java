@@ -4,8 +4,8 @@ import static io.wgfabric.core.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.Cluster;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TemplatedMessage;
@@ -13,8 +13,8 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.model.AddressAllocator;
 import io.wgfabric.core.state.model.AddressAllocator.AddressHold;
@@ -58,7 +58,7 @@ final class ClusterTimeResetHandler {
 
     private static void clampNodeTimes(StateTransaction tx, Instant now, List<NodeId> releasedEarly) {
         for (Node node : tx.nodes().values()) {
-            if (node.isActive() && node.status().since().isAfter(now) && QuarantineHandler.hasExpiredCause(node)) {
+            if (node.isActive() && node.status().since().isAfter(now) && NodeQuarantineHandler.hasExpiredCause(node)) {
                 releasedEarly.add(node.id());
             }
             // Replace nodes without emitting events, because one event per node would be stored with the outcome. No
@@ -78,12 +78,12 @@ final class ClusterTimeResetHandler {
         }
         List<Prefix> pools = allocator.pools().stream().map(AddressPool::prefix).toList();
         tx.addresses = AddressAllocator.restore(pools, allocator.leases(), holds, allocator.reserved());
-        for (Map.Entry<SigningKeyType, SigningKeyGenerations> entry : tx.signing.entrySet()) {
-            SigningKeyGenerations generations = entry.getValue();
+        for (Map.Entry<SigningKeyType, SigningKeyVersions> entry : tx.signing.entrySet()) {
+            SigningKeyVersions generations = entry.getValue();
             if (generations.since().isAfter(now)) {
                 tx.signing = tx.signing.plus(
                         entry.getKey(),
-                        new SigningKeyGenerations(generations.oldest(), generations.used(), generations.newest(), now));
+                        new SigningKeyVersions(generations.oldest(), generations.used(), generations.newest(), now));
             }
         }
         tx.removedNodes = TombstoneTable.of(tx.removedNodes.oldestFirst().stream()

@@ -1,6 +1,6 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.TemplatedMessage;
 import org.jspecify.annotations.Nullable;
 

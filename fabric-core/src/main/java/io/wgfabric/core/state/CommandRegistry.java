@@ -99,8 +99,8 @@ public final class CommandRegistry {
                     1,
                     QuarantineNode.class,
                     c -> operators(c.node()),
-                    QuarantineHandler::quarantine),
-            define("release-node/1", 1, ReleaseNode.class, c -> operators(c.node()), QuarantineHandler::release),
+                    NodeQuarantineHandler::quarantine),
+            define("release-node/1", 1, ReleaseNode.class, c -> operators(c.node()), NodeQuarantineHandler::release),
             define(
                     "rotate-node-key/1",
                     1,
@@ -152,10 +152,15 @@ public final class CommandRegistry {
                     2,
                     CreateOperator.class,
                     c -> admins(c.operator().id()),
-                    OperatorHandler::create),
-            define("revoke-operator/1", 2, RevokeOperator.class, c -> admins(c.operator()), OperatorHandler::revoke),
+                    OperatorCredentialHandler::create),
+            define(
+                    "revoke-operator/1",
+                    2,
+                    RevokeOperator.class,
+                    c -> admins(c.operator()),
+                    OperatorCredentialHandler::revoke),
             define("approve-node/1", 2, ApproveNode.class, c -> operators(c.node()), NodeApprovalHandler::approve),
-            define("end-quarantine/1", 2, EndQuarantine.class, c -> system(c.node()), QuarantineHandler::expire),
+            define("end-quarantine/1", 2, EndQuarantine.class, c -> system(c.node()), NodeQuarantineHandler::expire),
             define(
                     "rotate-signing-key/1",
                     2,
@@ -174,16 +179,21 @@ public final class CommandRegistry {
                     RetireSigningKey.class,
                     c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
                     SigningKeyHandler::retire),
-            define("set-mesh-policy/1", 2, SetMeshPolicy.class, c -> admins("mesh"), RoutingHandler::setMeshSettings),
+            define(
+                    "set-mesh-policy/1",
+                    2,
+                    SetMeshPolicy.class,
+                    c -> admins("mesh"),
+                    SubnetRoutingHandler::setMeshSettings),
             define(
                     "set-preshared-keys/1",
                     2,
                     SetPresharedKeys.class,
                     c -> admins("pre-shared keys"),
                     PresharedKeyHandler::set),
-            define("set-hub/1", 2, SetHub.class, c -> operators(c.node()), RoutingHandler::setHub),
-            define("offer-routes/1", 2, OfferRoutes.class, c -> self(c.node()), RoutingHandler::advertise),
-            define("approve-routes/1", 2, ApproveRoutes.class, c -> operators(c.node()), RoutingHandler::approve),
+            define("set-hub/1", 2, SetHub.class, c -> operators(c.node()), SubnetRoutingHandler::setHub),
+            define("offer-routes/1", 2, OfferRoutes.class, c -> self(c.node()), SubnetRoutingHandler::advertise),
+            define("approve-routes/1", 2, ApproveRoutes.class, c -> operators(c.node()), SubnetRoutingHandler::approve),
             define(
                     "set-time/1",
                     3,
@@ -201,28 +211,28 @@ public final class CommandRegistry {
                     c -> c.domain() == null ? operators("dns") : admins("dns"),
                     DnsHandler::change),
             define("set-upstream/1", 6, SetUpstream.class, c -> admins("dns"), DnsHandler::setUpstream),
-            define("use-router/1", 7, UseRouter.class, c -> system(c.node()), RoutingHandler::activateRouter),
+            define("use-router/1", 7, UseRouter.class, c -> system(c.node()), SubnetRoutingHandler::activateRouter),
             define(
                     "set-gateways/1",
                     7,
                     SetGateways.class,
                     c -> admins("gateways").allowingManagers(),
-                    DeviceHandler::setGateways),
+                    AgentlessDeviceHandler::setGateways),
             define(
                     "add-device/1",
                     7,
                     AddDevice.class,
                     c -> new PermissionRequirement(c.device().id(), null, true, true),
-                    DeviceHandler::add),
-            define("move-devices/1", 7, MoveDevices.class, c -> system(c.gateway()), DeviceHandler::move),
+                    AgentlessDeviceHandler::add),
+            define("move-devices/1", 7, MoveDevices.class, c -> system(c.gateway()), AgentlessDeviceHandler::move),
             define("add-tenant/1", 8, AddTenant.class, c -> admins(c.tag()), TenantHandler::add),
-            define("bypass-hub/1", 8, BypassHub.class, c -> system(c.node()), RoutingHandler::bypass),
+            define("bypass-hub/1", 8, BypassHub.class, c -> system(c.node()), SubnetRoutingHandler::bypass),
             define(
                     "set-identity-provider/1",
                     9,
                     SetIdentityProvider.class,
                     c -> admins("sign-in"),
-                    OperatorHandler::setProvider));
+                    OperatorCredentialHandler::setProvider));
 
     private static final Map<Class<?>, CommandDefinition<?>> BY_TYPE =
             DEFINITIONS.stream().collect(Collectors.toMap(CommandDefinition::type, definition -> definition));

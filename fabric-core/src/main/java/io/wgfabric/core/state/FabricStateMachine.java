@@ -2,9 +2,9 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.TemplatedMessage;
@@ -65,7 +65,7 @@ public final class FabricStateMachine {
             result = CommandRegistry.handle(tx, envelope);
         }
         String message = render(state, result.message());
-        Rejection rejection = result.reason() == null ? null : new Rejection(result.reason(), message);
+        CommandRejection rejection = result.reason() == null ? null : new CommandRejection(result.reason(), message);
         if (rejection != null) {
             // Roll back the handler's partial changes.
             tx = new StateTransaction(state, tx.revision, time, envelope.actor());
@@ -127,7 +127,7 @@ public final class FabricStateMachine {
     }
 
     private static ApplyResult rejectWithoutRecording(FabricState state, Reason reason, TemplatedMessage message) {
-        Rejection rejection = new Rejection(reason, render(state, message));
+        CommandRejection rejection = new CommandRejection(reason, render(state, message));
         return new ApplyResult(state, new Outcome.Rejected(state.revision(), rejection));
     }
 

@@ -5,8 +5,8 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.node.ManagerEndpoints;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

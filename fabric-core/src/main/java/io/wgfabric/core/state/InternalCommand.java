@@ -1,7 +1,7 @@
 package io.wgfabric.core.state;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Rejection;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.Limits;
@@ -12,7 +12,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.DeviceSpec;
+import io.wgfabric.api.node.AgentlessDeviceSpec;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
@@ -192,7 +192,7 @@ public sealed interface InternalCommand extends Command.Internal {
      * @param count the number of rejections since the last entry; they are aggregated so that an attacker cannot flood
      *     the log
      */
-    record RecordRefusal(String subject, Rejection.Reason reason, int count) implements InternalCommand {
+    record RecordRefusal(String subject, CommandRejection.Reason reason, int count) implements InternalCommand {
         public RecordRefusal {
             Objects.requireNonNull(subject);
             Objects.requireNonNull(reason);
@@ -327,7 +327,7 @@ public sealed interface InternalCommand extends Command.Internal {
             int sealing,
             @Nullable Bytes secret,
             List<Prefix> pools,
-            List<DeviceSpec> devices)
+            List<AgentlessDeviceSpec> devices)
             implements InternalCommand {
         public SetGateways {
             Objects.requireNonNull(shared);
@@ -343,7 +343,7 @@ public sealed interface InternalCommand extends Command.Internal {
      * @param token the join token, which also determines the tags; null if an operator adds the device
      * @param sealing the generation of the sealing key that encrypts the device's PSK
      */
-    record AddDevice(@Nullable TokenId token, DeviceSpec device, int sealing) implements InternalCommand {
+    record AddDevice(@Nullable TokenId token, AgentlessDeviceSpec device, int sealing) implements InternalCommand {
         public AddDevice {
             Objects.requireNonNull(device);
         }

@@ -3,7 +3,7 @@ package io.wgfabric.core.state;
 import static io.wgfabric.core.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;

@@ -4,7 +4,7 @@ import static io.wgfabric.core.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.Command.RotateNodeKey;
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;

@@ -7,7 +7,7 @@ import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.Command.RenameNode;
 import io.wgfabric.api.Command.RenewNode;
 import io.wgfabric.api.Command.TagNode;
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -58,7 +58,7 @@ final class NodeHandler {
             return lastManagerRejection(node.id(), "removed");
         }
         tx.removeNode(node, command.reason());
-        RoutingHandler.failOverRoutes(tx, node);
+        SubnetRoutingHandler.failOverRoutes(tx, node);
         PresharedKeyHandler.deleteUnusedSecrets(tx);
         if (node.rotation() != null) {
             KeyRotationHandler.resumeWaiting(tx);

@@ -3,8 +3,8 @@ package io.wgfabric.core.state;
 import static io.wgfabric.core.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;

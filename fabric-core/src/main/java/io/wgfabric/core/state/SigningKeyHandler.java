@@ -4,12 +4,12 @@ import static io.wgfabric.core.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.Command.RetireSigningKey;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.TemplatedMessage;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.state.InternalCommand.UseSigningKey;
 import java.util.Objects;
@@ -51,7 +51,7 @@ public final class SigningKeyHandler {
 
     static CommandHandlerResult rotate(StateTransaction tx, RotateSigningKey command) {
         String subject = subject(command.key(), command.generation());
-        SigningKeyGenerations generations = generationsOf(tx, command.key());
+        SigningKeyVersions generations = generationsOf(tx, command.key());
         if (!generations.isStable()) {
             String template = "the rotation from key %s is still in progress;"
                     + " see 'fabric key list', and finish it with 'fabric key retire %s'";
@@ -112,7 +112,7 @@ public final class SigningKeyHandler {
 
     static CommandHandlerResult activate(StateTransaction tx, UseSigningKey command) {
         String subject = subject(command.key(), command.generation());
-        SigningKeyGenerations generations = generationsOf(tx, command.key());
+        SigningKeyVersions generations = generationsOf(tx, command.key());
         if (command.generation() != generations.newest() || generations.used() == generations.newest()) {
             return outdated(subject, generations);
         }
@@ -130,7 +130,7 @@ public final class SigningKeyHandler {
 
     static CommandHandlerResult retire(StateTransaction tx, RetireSigningKey command) {
         String subject = subject(command.key(), command.generation());
-        SigningKeyGenerations generations = generationsOf(tx, command.key());
+        SigningKeyVersions generations = generationsOf(tx, command.key());
         if (command.generation() != generations.oldest() || generations.oldest() == generations.used()) {
             return outdated(subject, generations);
         }
@@ -170,7 +170,7 @@ public final class SigningKeyHandler {
     private static CommandHandlerResult updateGenerations(
             StateTransaction tx,
             SigningKeyType key,
-            SigningKeyGenerations updated,
+            SigningKeyVersions updated,
             String subject,
             TemplatedMessage detail) {
         tx.signing = tx.signing.plus(key, updated);
@@ -178,11 +178,11 @@ public final class SigningKeyHandler {
         return accepted(subject, detail);
     }
 
-    private static SigningKeyGenerations generationsOf(StateTransaction tx, SigningKeyType key) {
-        return tx.signing.getOrDefault(key, SigningKeyGenerations.INITIAL);
+    private static SigningKeyVersions generationsOf(StateTransaction tx, SigningKeyType key) {
+        return tx.signing.getOrDefault(key, SigningKeyVersions.INITIAL);
     }
 
-    private static CommandHandlerResult outdated(String subject, SigningKeyGenerations generations) {
+    private static CommandHandlerResult outdated(String subject, SigningKeyVersions generations) {
         return rejected(
                 subject,
                 Reason.SIGNING_KEY_OUTDATED,

@@ -17,8 +17,8 @@ import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.SealingKeyState;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.model.AddressAllocator;
 import io.wgfabric.core.state.model.AuditLogHashChain;
@@ -52,7 +52,7 @@ final class StateTransaction {
     TreePMap<String, Bytes> secrets;
     TreePMap<String, Bytes> publicKeys;
     SealingKeyState sealing;
-    TreePMap<SigningKeyType, SigningKeyGenerations> signing;
+    TreePMap<SigningKeyType, SigningKeyVersions> signing;
     TreePMap<OperatorId, Operator> operators;
     NodeTable nodeTable;
     TreePMap<TokenId, Token> tokens;
@@ -139,7 +139,7 @@ final class StateTransaction {
 
     void removeNode(Node node, String cause) {
         nodeTable = nodeTable.minus(node);
-        secrets = secrets.minus(DeviceHandler.pskSecretName(node.id()));
+        secrets = secrets.minus(AgentlessDeviceHandler.pskSecretName(node.id()));
         for (Address address : node.addresses()) {
             addresses = addresses.release(address, time.plus(Limits.ADDRESS_COOL_DOWN));
         }

@@ -4,8 +4,8 @@ import static io.wgfabric.core.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.Command.RevokeToken;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TemplatedMessage;
@@ -165,7 +165,7 @@ final class TokenHandler {
         }
         token = markRevoked(tx, token);
         TemplatedMessage cascadeDetail =
-                command.cascade() ? QuarantineHandler.quarantineJoinedNodes(tx, token) : TemplatedMessage.of("");
+                command.cascade() ? NodeQuarantineHandler.quarantineJoinedNodes(tx, token) : TemplatedMessage.of("");
         tx.events.add(new Event.TokenRevoked(token.id()));
         return accepted(token.id(), cascadeDetail);
     }

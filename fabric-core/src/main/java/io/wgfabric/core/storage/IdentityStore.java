@@ -45,8 +45,9 @@ public final class IdentityStore {
 
     private final NodeDataDirectory directory;
     private final CachedFile<X509Certificate> certificate =
-            new CachedFile<>(NodeFile.TLS_CERTIFICATE, bytes -> Certificates.decode(Bytes.of(bytes)));
-    private final CachedFile<TrustBundle> trustBundle = new CachedFile<>(NodeFile.TRUST_BUNDLE, this::parseTrustBundle);
+            new CachedFile<>(NodeDataFileName.TLS_CERTIFICATE, bytes -> Certificates.decode(Bytes.of(bytes)));
+    private final CachedFile<TrustBundle> trustBundle =
+            new CachedFile<>(NodeDataFileName.TRUST_BUNDLE, this::parseTrustBundle);
 
     public IdentityStore(Path directory) {
         this.directory = new NodeDataDirectory(directory);
@@ -57,7 +58,7 @@ public final class IdentityStore {
     }
 
     public boolean hasJoined() {
-        return directory.exists(NodeFile.IDENTITY);
+        return directory.exists(NodeDataFileName.IDENTITY);
     }
 
     /** Returns the node's identity. Throws if the node has not joined or its files cannot be read. */
@@ -72,20 +73,20 @@ public final class IdentityStore {
                             : "no joined node found in " + path
                                     + "; join a cluster first, or specify the data directory with --data");
         }
-        return directory.read(NodeFile.IDENTITY, Identity.class);
+        return directory.read(NodeDataFileName.IDENTITY, Identity.class);
     }
 
     /** Stores the identity, which marks the node as joined. */
     public void saveIdentity(Identity identity) throws IOException {
-        directory.write(NodeFile.IDENTITY, identity);
+        directory.write(NodeDataFileName.IDENTITY, identity);
     }
 
     public void saveTlsKey(PrivateKey key) throws IOException {
-        directory.writeBytes(NodeFile.TLS_KEY, key.getEncoded());
+        directory.writeBytes(NodeDataFileName.TLS_KEY, key.getEncoded());
     }
 
     public PrivateKey tlsKey() throws IOException {
-        return KeyPairs.decodePrivate("EC", directory.readBytes(NodeFile.TLS_KEY));
+        return KeyPairs.decodePrivate("EC", directory.readBytes(NodeDataFileName.TLS_KEY));
     }
 
     public X509Certificate certificate() throws IOException {
@@ -98,9 +99,10 @@ public final class IdentityStore {
 
     private TrustBundle parseTrustBundle(byte[] bytes) throws IOException {
         try {
-            return TrustBundle.of(List.of(directory.decode(NodeFile.TRUST_BUNDLE, bytes, CaCertificate[].class)));
+            return TrustBundle.of(
+                    List.of(directory.decode(NodeDataFileName.TRUST_BUNDLE, bytes, CaCertificate[].class)));
         } catch (CryptoException e) {
-            throw directory.corruptFile(NodeFile.TRUST_BUNDLE, e);
+            throw directory.corruptFile(NodeDataFileName.TRUST_BUNDLE, e);
         }
     }
 
@@ -114,7 +116,7 @@ public final class IdentityStore {
     }
 
     public synchronized void saveTrustBundle(TrustBundle trustBundle) throws IOException {
-        directory.write(NodeFile.TRUST_BUNDLE, trustBundle.entries().toArray(CaCertificate[]::new));
+        directory.write(NodeDataFileName.TRUST_BUNDLE, trustBundle.entries().toArray(CaCertificate[]::new));
     }
 
     /** Replaces the stored trust bundle (the trusted CA certificates) if the given one is newer. */
@@ -125,7 +127,7 @@ public final class IdentityStore {
     }
 
     public void saveCertificate(Bytes certificate) throws IOException {
-        directory.writeBytes(NodeFile.TLS_CERTIFICATE, certificate.toArray());
+        directory.writeBytes(NodeDataFileName.TLS_CERTIFICATE, certificate.toArray());
     }
 
     private interface FileParser<T> {
@@ -134,11 +136,11 @@ public final class IdentityStore {
 
     /** A frequently read file that is parsed again only when its contents change. */
     private final class CachedFile<T> {
-        private final NodeFile file;
+        private final NodeDataFileName file;
         private final FileParser<T> parser;
         private volatile @Nullable ParsedFile<T> last;
 
-        CachedFile(NodeFile file, FileParser<T> parser) {
+        CachedFile(NodeDataFileName file, FileParser<T> parser) {
             this.file = file;
             this.parser = parser;
         }

@@ -21,30 +21,34 @@ public record NodeDataDirectory(Path path) {
         AtomicFiles.createDirectory(path);
     }
 
-    public Path resolve(NodeFile file) {
+    public Path resolve(NodeDataFileName file) {
         return file.in(path);
     }
 
-    public boolean exists(NodeFile file) {
+    public boolean exists(NodeDataFileName file) {
         return Files.exists(resolve(file));
     }
 
     /** Returns the files that contain private or pre-shared keys. Some of them may not exist. */
     public List<Path> secretFiles() {
-        return Stream.of(NodeFile.WIREGUARD_KEYS, NodeFile.PRESHARED_KEYS, NodeFile.GATEWAY_KEYS, NodeFile.TLS_KEY)
+        return Stream.of(
+                        NodeDataFileName.WIREGUARD_KEYS,
+                        NodeDataFileName.PRESHARED_KEYS,
+                        NodeDataFileName.GATEWAY_KEYS,
+                        NodeDataFileName.TLS_KEY)
                 .map(this::resolve)
                 .toList();
     }
 
-    public byte[] readBytes(NodeFile file) throws IOException {
+    public byte[] readBytes(NodeDataFileName file) throws IOException {
         return Files.readAllBytes(resolve(file));
     }
 
-    public <T> T read(NodeFile file, Class<T> type) throws IOException {
+    public <T> T read(NodeDataFileName file, Class<T> type) throws IOException {
         return decode(file, readBytes(file), type);
     }
 
-    public <T> Optional<T> readIfExists(NodeFile file, Class<T> type) throws IOException {
+    public <T> Optional<T> readIfExists(NodeDataFileName file, Class<T> type) throws IOException {
         try {
             return Optional.of(read(file, type));
         } catch (NoSuchFileException e) {
@@ -52,7 +56,7 @@ public record NodeDataDirectory(Path path) {
         }
     }
 
-    <T> T decode(NodeFile file, byte[] bytes, Class<T> type) throws IOException {
+    <T> T decode(NodeDataFileName file, byte[] bytes, Class<T> type) throws IOException {
         try {
             return JsonRecordCodec.read(bytes, type);
         } catch (JacksonException e) {
@@ -60,21 +64,21 @@ public record NodeDataDirectory(Path path) {
         }
     }
 
-    public void writeBytes(NodeFile file, byte[] bytes) throws IOException {
+    public void writeBytes(NodeDataFileName file, byte[] bytes) throws IOException {
         AtomicFiles.write(resolve(file), bytes);
     }
 
-    public void write(NodeFile file, Object value) throws IOException {
+    public void write(NodeDataFileName file, Object value) throws IOException {
         writeBytes(file, JsonRecordCodec.write(value));
     }
 
-    public void delete(NodeFile file) throws IOException {
+    public void delete(NodeDataFileName file) throws IOException {
         Files.deleteIfExists(resolve(file));
     }
 
     /** Deletes all of the node's files and keeps the directory. */
     public void clear() throws IOException {
-        for (NodeFile file : NodeFile.values()) {
+        for (NodeDataFileName file : NodeDataFileName.values()) {
             delete(file);
         }
     }
@@ -96,7 +100,7 @@ public record NodeDataDirectory(Path path) {
         }
     }
 
-    public IOException corruptFile(NodeFile file, Exception cause) {
+    public IOException corruptFile(NodeDataFileName file, Exception cause) {
         return new IOException(
                 resolve(file) + " is corrupt; restore it from a backup, or delete the data directory and join again",
                 cause);

@@ -104,7 +104,7 @@ public record Heartbeat(
      * @param devices at most {@link #MAX_DEVICES} reports: devices with a new handshake first, then the others
      *     round-robin
      */
-    public record ForwardingReport(List<Prefix> unreachable, List<DeviceTunnelReport> devices) {
+    public record ForwardingReport(List<Prefix> unreachable, List<AgentlessDeviceStatus> devices) {
         public static final int MAX_DEVICES = 64;
 
         public ForwardingReport {

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /**
  * The error types of the REST API (RFC 9457 problem types). State machine rejections use {@link
- * io.wgfabric.api.Rejection.Reason} instead. Clients match on the {@link #slug}, so it must never change.
+ * io.wgfabric.api.CommandRejection.Reason} instead. Clients match on the {@link #slug}, so it must never change.
  */
 public enum ProblemType {
     NODE_REMOVED,

@@ -27,13 +27,13 @@ import org.junit.jupiter.api.Test;
 /** Tests access policy evaluation and the packet filters compiled from a policy. */
 class PolicyEvaluatorTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("10.9.0.0/16"), Prefix.parse("fd09::/64"));
-    private static final TrafficEndpoint WEB = node("web-1", Role.PEER, 1, "web", "blue");
-    private static final TrafficEndpoint DB = node("db-1", Role.PEER, 2, "db");
-    private static final TrafficEndpoint MANAGER = node("m1", Role.MGMT, 3);
-    private static final List<TrafficEndpoint> NODES = List.of(WEB, DB, MANAGER);
+    private static final TrafficSourceOrDestination WEB = node("web-1", Role.PEER, 1, "web", "blue");
+    private static final TrafficSourceOrDestination DB = node("db-1", Role.PEER, 2, "db");
+    private static final TrafficSourceOrDestination MANAGER = node("m1", Role.MGMT, 3);
+    private static final List<TrafficSourceOrDestination> NODES = List.of(WEB, DB, MANAGER);
 
-    private static TrafficEndpoint node(String name, Role role, int number, String... tags) {
-        return TrafficEndpoint.of(
+    private static TrafficSourceOrDestination node(String name, Role role, int number, String... tags) {
+        return TrafficSourceOrDestination.of(
                 new NodeName(name),
                 role,
                 Set.of(tags),
@@ -55,7 +55,8 @@ class PolicyEvaluatorTest {
         return new AccessPolicy(null, List.of(rules), null);
     }
 
-    private static boolean isAllowed(AccessPolicy policy, TrafficEndpoint from, TrafficEndpoint to, String port) {
+    private static boolean isAllowed(
+            AccessPolicy policy, TrafficSourceOrDestination from, TrafficSourceOrDestination to, String port) {
         return new PolicyEvaluator(policy, NODES)
                 .firstMatchingRule(from, to, PortRange.parse(port))
                 .isPresent();
@@ -72,9 +73,9 @@ class PolicyEvaluatorTest {
             assertFalse(isAllowed(policy(rule("tag:web", target)), WEB, DB, "tcp/5432"), target);
         }
         AccessPolicy outbound = policy(rule("*", "internet", "tcp/443"), rule("tag:web", "192.168.7.0/24"));
-        assertTrue(isAllowed(outbound, DB, TrafficEndpoint.of(Prefix.parse("8.8.8.8/32")), "tcp/443"));
-        assertFalse(isAllowed(outbound, DB, TrafficEndpoint.of(Prefix.parse("192.168.7.9/32")), "tcp/443"));
-        assertTrue(isAllowed(outbound, WEB, TrafficEndpoint.of(Prefix.parse("192.168.7.9/32")), "udp/9"));
+        assertTrue(isAllowed(outbound, DB, TrafficSourceOrDestination.of(Prefix.parse("8.8.8.8/32")), "tcp/443"));
+        assertFalse(isAllowed(outbound, DB, TrafficSourceOrDestination.of(Prefix.parse("192.168.7.9/32")), "tcp/443"));
+        assertTrue(isAllowed(outbound, WEB, TrafficSourceOrDestination.of(Prefix.parse("192.168.7.9/32")), "udp/9"));
     }
 
     @Test
@@ -165,10 +166,10 @@ class PolicyEvaluatorTest {
         };
         String[] ports = {"tcp/80", "tcp/80-90", "udp", "icmp", "tcp"};
         List<Prefix> subnetRoutes = List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0"));
-        List<TrafficEndpoint> outside = List.of(
-                TrafficEndpoint.of(Prefix.parse("192.168.7.9/32")),
-                TrafficEndpoint.of(Prefix.parse("192.168.7.200/32")),
-                TrafficEndpoint.of(Prefix.parse("8.8.8.8/32")));
+        List<TrafficSourceOrDestination> outside = List.of(
+                TrafficSourceOrDestination.of(Prefix.parse("192.168.7.9/32")),
+                TrafficSourceOrDestination.of(Prefix.parse("192.168.7.200/32")),
+                TrafficSourceOrDestination.of(Prefix.parse("8.8.8.8/32")));
         for (int round = 0; round < 1_000; round++) {
             List<AccessRule> rules = new ArrayList<>();
             for (int i = random.nextInt(5); i >= 0; i--) {
@@ -179,16 +180,16 @@ class PolicyEvaluatorTest {
             }
             PolicyEvaluator evaluator = new PolicyEvaluator(policy(rules.toArray(AccessRule[]::new)), NODES);
             PacketFilterCompiler compiler = new PacketFilterCompiler(rules, NODES, POOLS);
-            for (TrafficEndpoint from : NODES) {
+            for (TrafficSourceOrDestination from : NODES) {
                 for (String port : ports) {
                     PortRange range = PortRange.parse(port);
-                    for (TrafficEndpoint to : NODES) {
+                    for (TrafficSourceOrDestination to : NODES) {
                         boolean allowed =
                                 evaluator.firstMatchingRule(from, to, range).isPresent();
                         List<FilterRule> filter = compiler.compile(to, List.of());
                         assertEquals(allowed, filterAllows(filter, from, null, range), () -> rules + port);
                     }
-                    for (TrafficEndpoint to : outside) {
+                    for (TrafficSourceOrDestination to : outside) {
                         boolean allowed =
                                 evaluator.firstMatchingRule(from, to, range).isPresent();
                         Address address = to.prefixes().get(0).address();
@@ -205,7 +206,7 @@ class PolicyEvaluatorTest {
      * itself.
      */
     private static boolean filterAllows(
-            List<FilterRule> filter, TrafficEndpoint from, @Nullable Address to, PortRange ports) {
+            List<FilterRule> filter, TrafficSourceOrDestination from, @Nullable Address to, PortRange ports) {
         Address source = from.prefixes().get(0).address();
         return filter.stream()
                 .anyMatch(rule -> rule.from().stream().anyMatch(prefix -> prefix.contains(source))
@@ -220,6 +221,7 @@ class PolicyEvaluatorTest {
         return rule.to().stream()
                 .anyMatch(prefix -> prefix.length() > 0
                         ? prefix.contains(to)
-                        : TrafficEndpoint.NON_INTERNET_PREFIXES.stream().noneMatch(excluded -> excluded.contains(to)));
+                        : TrafficSourceOrDestination.NON_INTERNET_PREFIXES.stream()
+                                .noneMatch(excluded -> excluded.contains(to)));
     }
 }

@@ -1,9 +1,9 @@
 package io.wgfabric.core.codec;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -20,7 +20,7 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.DeviceSpec;
+import io.wgfabric.api.node.AgentlessDeviceSpec;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
@@ -36,8 +36,8 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.PresharedKeyState;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.netmap.Netmap;
@@ -192,7 +192,8 @@ public final class GoldenFileFixtures {
         commands.put("publish-key-1", new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, key(3)));
         commands.put("advance-rotation-1", new InternalCommand.AdvanceRotation(NODE, KeyRotation.Phase.MOVE_OUT, true));
         commands.put(
-                "record-refusal-1", new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 1234));
+                "record-refusal-1",
+                new InternalCommand.RecordRefusal("join", CommandRejection.Reason.TOKEN_MALFORMED, 1234));
         commands.put("raise-level-1", new InternalCommand.RaiseLevel(2));
         commands.put("recover-cluster-1", new InternalCommand.RecoverCluster(2, NODE, "two disks died"));
         commands.put(
@@ -245,7 +246,7 @@ public final class GoldenFileFixtures {
         commands.put("set-upstream-1", new Command.SetUpstream(UPSTREAM));
         Prefix site = Prefix.parse("192.168.7.0/24");
         Bytes sealedKey = Bytes.parseHex("0102");
-        DeviceSpec device = new DeviceSpec(
+        AgentlessDeviceSpec device = new AgentlessDeviceSpec(
                 NodeId.of(9),
                 new NodeName("shop-7"),
                 TestStateMachine.key(9),
@@ -264,7 +265,7 @@ public final class GoldenFileFixtures {
                 new SetGateways(GATEWAYS, List.of(NodeId.of(1)), 1, sealedKey, pools, List.of(device)));
         commands.put("add-device-1", new InternalCommand.AddDevice(TokenId.of(1), device, 1));
         commands.put("set-gateways-1-nulls", new SetGateways(GATEWAYS, List.of(), 1, null, List.of(), List.of()));
-        DeviceSpec minimal = new DeviceSpec(
+        AgentlessDeviceSpec minimal = new AgentlessDeviceSpec(
                 device.id(), device.name(), device.key(), List.of(), new TreeSet<>(), List.of(), false, null, null);
         commands.put("add-device-1-nulls", new InternalCommand.AddDevice(null, minimal, 1));
         commands.put("set-identity-provider-1", new Command.SetIdentityProvider(PROVIDER));
@@ -310,7 +311,7 @@ public final class GoldenFileFixtures {
                 new Event.AddressReleased(Address.parse("10.80.0.5")),
                 new Event.OperatorCreated(OPERATOR.id()),
                 new Event.OperatorRevoked(OPERATOR.id()),
-                new Event.SigningKeyChanged(SigningKeyType.CONFIG, new SigningKeyGenerations(1, 2, 2, TIME)),
+                new Event.SigningKeyChanged(SigningKeyType.CONFIG, new SigningKeyVersions(1, 2, 2, TIME)),
                 new Event.MeshPolicySet(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
                 new Event.PresharedKeysSet(new PresharedKeyState(2, true)),
                 new Event.TimeSet(LATER, TIME, List.of(NODE)),
@@ -325,7 +326,8 @@ public final class GoldenFileFixtures {
         outcomes.put("accepted-upstream", new Outcome.Accepted(revision, List.of(new Event.DnsChanged(forwarded))));
         outcomes.put(
                 "rejected",
-                new Outcome.Rejected(revision, new Rejection(Rejection.Reason.POOL_EXHAUSTED, "no address is left")));
+                new Outcome.Rejected(
+                        revision, new CommandRejection(CommandRejection.Reason.POOL_EXHAUSTED, "no address is left")));
         return outcomes;
     }
 

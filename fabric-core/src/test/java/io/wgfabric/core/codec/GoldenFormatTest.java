@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
@@ -209,11 +209,12 @@ class GoldenFormatTest {
     @Test
     void rejectionReasonNamesAreStable() {
         byte[] encoded = Json.mapper()
-                .writeValueAsBytes(
-                        Arrays.stream(Rejection.Reason.values()).map(Enum::name).toList());
+                .writeValueAsBytes(Arrays.stream(CommandRejection.Reason.values())
+                        .map(Enum::name)
+                        .toList());
         String[] pinned = Json.mapper().readValue(GoldenFiles.read("names/reasons", encoded), String[].class);
         for (String name : pinned) {
-            assertEquals(name, Rejection.Reason.valueOf(name).name());
+            assertEquals(name, CommandRejection.Reason.valueOf(name).name());
         }
         assertFalse(pinned.length < 24);
     }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.Role;

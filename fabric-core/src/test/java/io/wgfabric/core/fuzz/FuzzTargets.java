@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -330,7 +330,7 @@ final class FuzzTargets {
                 new Command.ReleaseNode(NodeId.of(4)),
                 new Command.RotateNodeKey(NodeId.of(1)),
                 new InternalCommand.PublishKey(NodeId.of(3), InterfaceSlot.SPARE, TestStateMachine.key(77)),
-                new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 3),
+                new InternalCommand.RecordRefusal("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
                 new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks died"));
         for (Command command : commands) {
             boolean join = command instanceof InternalCommand.JoinNode;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.ratelimit.ClientIpNormalizer;

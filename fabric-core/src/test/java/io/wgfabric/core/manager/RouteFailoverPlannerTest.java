@@ -12,7 +12,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.DeviceSpec;
+import io.wgfabric.api.node.AgentlessDeviceSpec;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Node;
@@ -20,11 +20,11 @@ import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.presence.NodePresenceTracker;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TestStateMachine;
-import io.wgfabric.core.wire.DeviceTunnelReport;
+import io.wgfabric.core.wire.AgentlessDeviceStatus;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatResponse;
 import java.time.Duration;
@@ -54,7 +54,7 @@ class RouteFailoverPlannerTest {
     private Instant now = TestStateMachine.START;
 
     @AutoClose
-    private final ReplicatedFabric fabric = ReplicatedFabric.open(new InMemoryReplicatedLog(), () -> now);
+    private final FabricStateReplica fabric = FabricStateReplica.open(new InMemoryReplicatedLog(), () -> now);
 
     private final NodePresenceTracker presence = new NodePresenceTracker(() -> now);
     private final Set<NodeId> linkDown = new HashSet<>();
@@ -74,7 +74,7 @@ class RouteFailoverPlannerTest {
             submit(new Command.ApproveRoutes(node, List.of(SITE), true));
         }
         NodeName name = new NodeName("phone");
-        DeviceSpec phone = new DeviceSpec(
+        AgentlessDeviceSpec phone = new AgentlessDeviceSpec(
                 PHONE, name, TestStateMachine.key(9), List.of(), new TreeSet<>(), List.of(), false, null, null);
         submit(new InternalCommand.SetGateways(
                 new GatewaySettings(TestStateMachine.key(8), "vpn", 51_822, List.of()),
@@ -102,9 +102,9 @@ class RouteFailoverPlannerTest {
     }
 
     private Heartbeat heartbeatOf(NodeId node) {
-        List<DeviceTunnelReport> devices = Stream.ofNullable(handshakes.get(node))
+        List<AgentlessDeviceStatus> devices = Stream.ofNullable(handshakes.get(node))
                 .map(at -> Duration.between(at, now).toMillis())
-                .map(age -> new DeviceTunnelReport(PHONE, PHONE_ENDPOINT, age, 1, 1))
+                .map(age -> new AgentlessDeviceStatus(PHONE, PHONE_ENDPOINT, age, 1, 1))
                 .toList();
         var report = new Heartbeat.ForwardingReport(linkDown.contains(node) ? List.of(SITE) : List.of(), devices);
         return new Heartbeat(

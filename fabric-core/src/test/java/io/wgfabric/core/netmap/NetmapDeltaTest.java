@@ -150,11 +150,11 @@ class NetmapDeltaTest {
                     PublishedNetmap.PublishedDelta delta = published.nextDelta(node.stateVersion());
                     try {
                         if (delta == null) {
-                            throw new NetmapGapException("the manager has no delta for this revision");
+                            throw new MissedNetmapDeltaException("the manager has no delta for this revision");
                         }
                         node = verifier.applyDelta(node, delta.text(), 1);
                         deltas++;
-                    } catch (NetmapGapException e) {
+                    } catch (MissedNetmapDeltaException e) {
                         node = verifier.verify(published.signed(), 1);
                         gaps++;
                     }

@@ -167,7 +167,7 @@ class NetmapVerifierTest {
     @Test
     void reportsGapForMissedRevision() {
         String later = SIGNER.sign(delta(12, 5, 13, 6)).line();
-        assertThrows(NetmapGapException.class, () -> verifier.applyDelta(current, later, 1));
+        assertThrows(MissedNetmapDeltaException.class, () -> verifier.applyDelta(current, later, 1));
     }
 
     /**
@@ -177,7 +177,7 @@ class NetmapVerifierTest {
     @Test
     void reportsGapForDigestMismatch() {
         String other = SIGNER.sign(delta(9, 2, 11, 2)).line();
-        assertThrows(NetmapGapException.class, () -> verifier.applyDelta(current, other, 1));
+        assertThrows(MissedNetmapDeltaException.class, () -> verifier.applyDelta(current, other, 1));
     }
 
     @Test

@@ -1,6 +1,6 @@
 package io.wgfabric.core.presence;
 
-import static io.wgfabric.core.InterfaceStubFactory.stub;
+import static io.wgfabric.core.JavaProxyStubs.stub;
 
 import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLog;

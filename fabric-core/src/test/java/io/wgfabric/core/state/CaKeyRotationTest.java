@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command.RetireSigningKey;
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;

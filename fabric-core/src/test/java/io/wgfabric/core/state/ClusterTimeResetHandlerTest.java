@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;

@@ -11,9 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
@@ -24,7 +24,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.CodecException;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.InMemoryReplicatedLog;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -141,7 +141,7 @@ class FeatureLevelTest {
     @Test
     void outdatedReplicaHaltsWhenLevelIsRaised() {
         InMemoryReplicatedLog log = new InMemoryReplicatedLog();
-        try (ReplicatedFabric fabric = ReplicatedFabric.open(log, () -> TestStateMachine.START, 1)) {
+        try (FabricStateReplica fabric = FabricStateReplica.open(log, () -> TestStateMachine.START, 1)) {
             submitTo(fabric, SYSTEM, "first", TestStateMachine.bootstrap("10.0.0.0/24"));
             // An outdated replica may dry-run the command against its own state, but must not apply it.
             assertThrows(
@@ -158,7 +158,7 @@ class FeatureLevelTest {
     @Test
     void unknownCommandHaltsReplicaAndReportsItsTag() {
         InMemoryReplicatedLog log = new InMemoryReplicatedLog();
-        try (ReplicatedFabric fabric = ReplicatedFabric.open(log, () -> TestStateMachine.START)) {
+        try (FabricStateReplica fabric = FabricStateReplica.open(log, () -> TestStateMachine.START)) {
             submitTo(fabric, SYSTEM, "first", TestStateMachine.bootstrap("10.0.0.0/24"));
             byte[] known = StateCodec.encode(new CommandEnvelope(
                     TestStateMachine.START, SYSTEM, new RequestId("x"), new InternalCommand.RaiseLevel(2)));

@@ -12,9 +12,9 @@ import static io.wgfabric.core.codec.GoldenFileFixtures.key;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Cluster;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.Limits;
@@ -40,8 +40,8 @@ import io.wgfabric.api.policy.PolicyVersion;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.PresharedKeyState;
 import io.wgfabric.api.security.SealingKeyState;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.codec.GoldenFileFixtures;
 import io.wgfabric.core.state.model.AddressAllocator;
@@ -189,7 +189,7 @@ public final class GoldenSnapshotFixtures {
     private static FabricState withSigningKeyRotation() {
         return baseState(
                 SealingKeyState.INITIAL,
-                TreePMap.singleton(SigningKeyType.TOKEN, new SigningKeyGenerations(1, 2, 2, LATER)));
+                TreePMap.singleton(SigningKeyType.TOKEN, new SigningKeyVersions(1, 2, 2, LATER)));
     }
 
     private static FabricState withBypassedHub() {
@@ -219,7 +219,7 @@ public final class GoldenSnapshotFixtures {
     }
 
     private static FabricState baseState(
-            SealingKeyState sealing, TreePMap<SigningKeyType, SigningKeyGenerations> signing) {
+            SealingKeyState sealing, TreePMap<SigningKeyType, SigningKeyVersions> signing) {
         List<Address> managerAddresses = List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1"));
         Node manager = new Node(
                 NODE,
@@ -305,7 +305,9 @@ public final class GoldenSnapshotFixtures {
                         new IdempotencyTable.RequestKey(
                                 Actor.Kind.OPERATOR, OPERATOR.id().text(), new RequestId("r-2")),
                         Bytes.parseHex("f2".repeat(32)),
-                        new Outcome.Rejected(new Revision(42), new Rejection(Rejection.Reason.NODE_UNKNOWN, "no node")),
+                        new Outcome.Rejected(
+                                new Revision(42),
+                                new CommandRejection(CommandRejection.Reason.NODE_UNKNOWN, "no node")),
                         LATER);
     }
 

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;

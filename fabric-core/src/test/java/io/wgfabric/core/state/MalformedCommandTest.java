@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -66,7 +66,7 @@ class MalformedCommandTest {
                 new Command.RotateNodeKey(NodeId.of(1)),
                 new InternalCommand.PublishKey(NodeId.of(1), InterfaceSlot.SPARE, TestStateMachine.key(77)),
                 new InternalCommand.AdvanceRotation(NodeId.of(1), KeyRotation.Phase.MOVE_OUT, false),
-                new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 3),
+                new InternalCommand.RecordRefusal("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
                 new InternalCommand.RaiseLevel(2),
                 new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks failed"),
                 new InternalCommand.RotateSealingKey(

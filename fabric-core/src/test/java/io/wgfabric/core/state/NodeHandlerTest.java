@@ -9,7 +9,7 @@ import io.wgfabric.api.Command.RenameNode;
 import io.wgfabric.api.Command.RenewNode;
 import io.wgfabric.api.Command.ReserveAddress;
 import io.wgfabric.api.Command.TagNode;
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;

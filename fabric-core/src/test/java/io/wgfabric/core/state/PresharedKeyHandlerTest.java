@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.Command.RotateNodeKey;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;

@@ -5,8 +5,8 @@ import static io.wgfabric.core.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.OperatorId;

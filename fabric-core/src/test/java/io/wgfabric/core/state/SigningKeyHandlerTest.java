@@ -8,14 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,9 +47,9 @@ class SigningKeyHandlerTest {
     }
 
     private void assertGenerations(int oldest, int active, int newest) {
-        SigningKeyGenerations generations =
-                machine.state.keyring().signing().getOrDefault(SigningKeyType.TOKEN, SigningKeyGenerations.INITIAL);
-        assertEquals(new SigningKeyGenerations(oldest, active, newest, generations.since()), generations);
+        SigningKeyVersions generations =
+                machine.state.keyring().signing().getOrDefault(SigningKeyType.TOKEN, SigningKeyVersions.INITIAL);
+        assertEquals(new SigningKeyVersions(oldest, active, newest, generations.since()), generations);
     }
 
     @Test

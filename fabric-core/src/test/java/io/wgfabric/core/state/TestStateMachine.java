@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;

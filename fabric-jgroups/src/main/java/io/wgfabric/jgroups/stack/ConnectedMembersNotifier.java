@@ -5,11 +5,11 @@ import io.wgfabric.jgroups.raft.RaftEvent;
 
 /** Tells the Raft core which members are connected, retrying if its event queue is full. */
 final class ConnectedMembersNotifier {
-    private final RaftMailbox mailbox;
+    private final RaftEventQueue mailbox;
     private final RaftConnectionManager connections;
     private volatile boolean pending;
 
-    ConnectedMembersNotifier(RaftMailbox mailbox, RaftConnectionManager connections) {
+    ConnectedMembersNotifier(RaftEventQueue mailbox, RaftConnectionManager connections) {
         this.mailbox = mailbox;
         this.connections = connections;
     }

@@ -14,7 +14,7 @@ final class FrameDispatcher {
 
     private final JGroupsTransport transport;
     private final RaftMemberAuthorizer authorizer;
-    private final RaftMailbox mailbox;
+    private final RaftEventQueue mailbox;
     private final RaftProposalTracker proposals;
     private final RaftExecutors executors;
     private final Supplier<@Nullable ReplicatedStateMachine> replica;
@@ -23,7 +23,7 @@ final class FrameDispatcher {
     FrameDispatcher(
             JGroupsTransport transport,
             RaftMemberAuthorizer authorizer,
-            RaftMailbox mailbox,
+            RaftEventQueue mailbox,
             RaftProposalTracker proposals,
             RaftExecutors executors,
             Supplier<@Nullable ReplicatedStateMachine> replica) {

@@ -41,7 +41,7 @@ public final class LogApplier implements Runnable {
     private final RaftProposalTracker proposals;
     private final SnapshotStore snapshotStore;
     private final SnapshotPolicy policy;
-    private final RaftMailbox mailbox;
+    private final RaftEventQueue mailbox;
     private final Executor writer;
     private final BooleanSupplier sendingSnapshot;
     private final LongSupplier nanoClock;
@@ -67,7 +67,7 @@ public final class LogApplier implements Runnable {
             RaftProposalTracker proposals,
             SnapshotStore snapshotStore,
             SnapshotPolicy policy,
-            RaftMailbox mailbox,
+            RaftEventQueue mailbox,
             Executor writer,
             BooleanSupplier sendingSnapshot,
             LongSupplier nanoClock,

@@ -29,7 +29,7 @@ final class RaftEngine {
     private final String self;
     private final RaftSettings settings;
     private final SnapshotPolicy snapshotPolicy;
-    private final RaftMailbox mailbox;
+    private final RaftEventQueue mailbox;
     private final RaftExecutors executors;
     private final Consumer<Throwable> onFatalError;
     private final Object haltLock = new Object();
@@ -43,7 +43,7 @@ final class RaftEngine {
             String self,
             RaftSettings settings,
             SnapshotPolicy snapshotPolicy,
-            RaftMailbox mailbox,
+            RaftEventQueue mailbox,
             RaftExecutors executors,
             Consumer<Throwable> onFatalError) {
         this.self = self;

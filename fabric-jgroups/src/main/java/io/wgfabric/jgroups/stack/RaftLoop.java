@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The Raft thread's main loop: passes queued events to the Raft core and executes the resulting effects. Each batch
  * needs one append and one sync. Any error stops the loop permanently.
  */
-final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
+final class RaftLoop implements Runnable, RaftIoExecutor.Callbacks {
     private static final System.Logger LOG = System.getLogger(RaftLoop.class.getName());
     /** The size of a snapshot chunk. It is small enough for heartbeats to pass between chunks on a slow link. */
     private static final int CHUNK_BYTES = 1 << 18;
@@ -58,8 +58,8 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
     private final String self;
     private final RaftCore core;
     private final WriteAheadLog wal;
-    private final RaftEffectRunner runner;
-    private final RaftMailbox mailbox;
+    private final RaftIoExecutor runner;
+    private final RaftEventQueue mailbox;
     private final FrameSender network;
     private final RaftProposalTracker proposals;
     private final LogApplier applier;
@@ -73,7 +73,7 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
             String self,
             RaftCore core,
             WriteAheadLog wal,
-            RaftMailbox mailbox,
+            RaftEventQueue mailbox,
             FrameSender network,
             RaftProposalTracker proposals,
             LogApplier applier,
@@ -82,7 +82,7 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
         this.self = self;
         this.core = core;
         this.wal = wal;
-        this.runner = new RaftEffectRunner(wal, CHUNK_BYTES, this);
+        this.runner = new RaftIoExecutor(wal, CHUNK_BYTES, this);
         this.mailbox = mailbox;
         this.network = network;
         this.proposals = proposals;

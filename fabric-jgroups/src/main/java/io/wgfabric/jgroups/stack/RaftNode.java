@@ -71,7 +71,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         this.group = epoch == 1 ? cluster : cluster + "." + epoch;
         this.self = self;
         this.bootstrap = bootstrap;
-        RaftMailbox mailbox = new RaftMailbox();
+        RaftEventQueue mailbox = new RaftEventQueue();
         this.executors = new RaftExecutors(self);
         this.storage = new RaftStorage(cluster, self, directory);
         this.engine = new RaftEngine(self, settings, snapshotPolicy, mailbox, executors, this::halt);

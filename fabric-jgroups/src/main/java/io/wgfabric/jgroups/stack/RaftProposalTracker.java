@@ -80,14 +80,14 @@ public final class RaftProposalTracker {
     private final long origin;
     private final int maxPending;
     private final FrameSender network;
-    private final RaftMailbox mailbox;
+    private final RaftEventQueue mailbox;
     private final Executor callbackExecutor;
     private final LongSupplier nanoClock;
     private final Supplier<String> noLeaderMessage;
     private final AtomicLong requestIds;
     private final Map<Long, PendingProposal> pending = new ConcurrentHashMap<>();
     private final AtomicLong pendingBytes = new AtomicLong();
-    private final LeaderRequestTracker queries;
+    private final RequestToLeaderTracker queries;
     private final ProposalDeduplicator deduplicator = new ProposalDeduplicator();
     private volatile Leadership leadership = new Leadership(0, null);
     /**
@@ -106,7 +106,7 @@ public final class RaftProposalTracker {
             long origin,
             int maxPending,
             FrameSender network,
-            RaftMailbox mailbox,
+            RaftEventQueue mailbox,
             Executor callbackExecutor,
             LongSupplier nanoClock,
             Supplier<String> noLeaderMessage) {
@@ -122,7 +122,7 @@ public final class RaftProposalTracker {
         this.nanoClock = nanoClock;
         this.noLeaderMessage = noLeaderMessage;
         this.queries =
-                new LeaderRequestTracker(self, initialId, maxPending, network, mailbox, callbackExecutor, nanoClock);
+                new RequestToLeaderTracker(self, initialId, maxPending, network, mailbox, callbackExecutor, nanoClock);
     }
 
     public CompletableFuture<byte[]> append(byte[] command, Duration timeout) {

@@ -14,12 +14,12 @@ final class DurableFiles {
     private DurableFiles() {}
 
     /** Replaces a file atomically: writes and syncs a temporary file, renames it, and syncs the directory. */
-    static void replace(RaftDisk disk, String target, ByteBuffer... content) throws IOException {
+    static void replace(RaftFileSystem disk, String target, ByteBuffer... content) throws IOException {
         String temporary = target + TEMP_SUFFIX;
         if (disk.exists(temporary)) {
             disk.delete(temporary);
         }
-        try (RaftDisk.File file = disk.create(temporary)) {
+        try (RaftFileSystem.File file = disk.create(temporary)) {
             for (ByteBuffer buffer : content) {
                 file.write(buffer);
             }
@@ -37,7 +37,7 @@ final class DurableFiles {
     }
 
     /** Returns the sorted names of the files with this suffix. */
-    static List<String> list(RaftDisk disk, String suffix) throws IOException {
+    static List<String> list(RaftFileSystem disk, String suffix) throws IOException {
         return disk.list().stream()
                 .filter(name -> name.endsWith(suffix))
                 .collect(Collectors.toCollection(ArrayList::new));

@@ -16,14 +16,14 @@ final class HardStateFile {
     private static final int VOTED = 1;
     private static final int PROBATION = 2;
 
-    private final RaftDisk disk;
+    private final RaftFileSystem disk;
     private final String file;
     private final String owner;
     private long term;
     private @Nullable String vote;
     private boolean probation;
 
-    private HardStateFile(RaftDisk disk, String file, String owner) {
+    private HardStateFile(RaftFileSystem disk, String file, String owner) {
         this.disk = disk;
         this.file = file;
         this.owner = owner;
@@ -33,7 +33,7 @@ final class HardStateFile {
      * Opens or creates the file that stores the Raft term and vote. The owner (cluster and member ID) must match the
      * one stored in it.
      */
-    static HardStateFile open(RaftDisk disk, String file, String owner) throws IOException {
+    static HardStateFile open(RaftFileSystem disk, String file, String owner) throws IOException {
         HardStateFile hardState = new HardStateFile(disk, file, owner);
         if (disk.exists(file)) {
             hardState.read();

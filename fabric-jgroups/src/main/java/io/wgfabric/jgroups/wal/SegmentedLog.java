@@ -21,19 +21,19 @@ final class SegmentedLog implements Closeable {
     /** One file of the Raft log. {@code baseIndex} is the index just before the file's first entry. */
     private record SegmentFile(long number, String file, long baseIndex) {}
 
-    private final RaftDisk disk;
+    private final RaftFileSystem disk;
     private final long segmentBytes;
     private final List<SegmentFile> segments = new ArrayList<>();
     private final List<RaftEntry> entries = new ArrayList<>();
     private long baseIndex;
     private long baseTerm;
     private long commitIndex;
-    private RaftDisk.@Nullable File current;
+    private RaftFileSystem.@Nullable File current;
     private long currentBytes;
     private int droppedBytes;
     private @Nullable IOException failure;
 
-    SegmentedLog(RaftDisk disk, long segmentBytes) throws IOException {
+    SegmentedLog(RaftFileSystem disk, long segmentBytes) throws IOException {
         this.disk = disk;
         this.segmentBytes = segmentBytes;
         List<String> files = DurableFiles.list(disk, SUFFIX);
@@ -93,7 +93,7 @@ final class SegmentedLog implements Closeable {
         if (!marked) {
             DurableFiles.replace(disk, file, ByteBuffer.wrap(bytes, 0, end));
         }
-        RaftDisk.File output = disk.open(file, end);
+        RaftFileSystem.File output = disk.open(file, end);
         current = output;
         currentBytes = end;
         if (!marked) {
@@ -300,7 +300,7 @@ final class SegmentedLog implements Closeable {
     }
 
     private void write(ByteBuffer frame) throws IOException {
-        RaftDisk.File output = current;
+        RaftFileSystem.File output = current;
         if (failure != null || output == null) {
             throw new IOException(
                     "cannot write to the Raft log in " + disk + ": the log is closed or an earlier write failed",

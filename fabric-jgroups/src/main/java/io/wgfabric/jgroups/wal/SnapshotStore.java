@@ -23,14 +23,14 @@ public final class SnapshotStore {
     /** The metadata of a snapshot file. It gives the offset, size in bytes and CRC32C checksum of the stored state. */
     public record StoredSnapshot(String file, SnapshotMeta meta, long dataOffset, long size, int checksum) {}
 
-    private final RaftDisk disk;
+    private final RaftFileSystem disk;
     private volatile RaftLogMetricsListener meter = RaftLogMetricsListener.NONE;
     private volatile @Nullable StoredSnapshot latest;
     private volatile @Nullable StoredSnapshot pinned;
     /** The last snapshot that was read in full and matched its checksum. */
     private volatile @Nullable StoredSnapshot verified;
 
-    SnapshotStore(RaftDisk disk) throws IOException {
+    SnapshotStore(RaftFileSystem disk) throws IOException {
         this.disk = disk;
         List<String> files = DurableFiles.list(disk, SUFFIX);
         if (!files.isEmpty()) {

@@ -22,13 +22,13 @@ public final class WriteAheadLog implements Closeable {
     private static final String HARD_STATE_FILE = "vote";
     private static final String BOOTSTRAP_ID_FILE = "founding";
 
-    private final RaftDisk disk;
+    private final RaftFileSystem disk;
     private final HardStateFile hardState;
     private final SegmentedLog log;
     private final SnapshotStore snapshots;
     private volatile RaftLogMetricsListener meter = RaftLogMetricsListener.NONE;
 
-    private WriteAheadLog(RaftDisk disk, String owner, long segmentBytes) throws IOException {
+    private WriteAheadLog(RaftFileSystem disk, String owner, long segmentBytes) throws IOException {
         this.disk = disk;
         for (String tempFile : DurableFiles.list(disk, DurableFiles.TEMP_SUFFIX)) {
             disk.delete(tempFile); // left by a crash and never part of the state
@@ -48,7 +48,7 @@ public final class WriteAheadLog implements Closeable {
 
     /** Opens or creates the data directory and locks it exclusively. Data of another owner is rejected. */
     public static WriteAheadLog open(Path directory, String owner) throws IOException {
-        WriteAheadLog wal = open(FileSystemRaftDisk.open(directory), owner, SegmentedLog.SEGMENT_BYTES);
+        WriteAheadLog wal = open(LocalRaftFileSystem.open(directory), owner, SegmentedLog.SEGMENT_BYTES);
         if (wal.log.droppedBytes() > LogSegmentFormat.SYNC_MARKER_BYTES) {
             LOG.log(
                     System.Logger.Level.INFO,
@@ -64,7 +64,7 @@ public final class WriteAheadLog implements Closeable {
      * Opens the write-ahead log on the given disk. Closing the log, or failing to open it, closes the disk. A new
      * segment file starts every {@code segmentBytes}.
      */
-    public static WriteAheadLog open(RaftDisk disk, String owner, long segmentBytes) throws IOException {
+    public static WriteAheadLog open(RaftFileSystem disk, String owner, long segmentBytes) throws IOException {
         try {
             return new WriteAheadLog(disk, owner, segmentBytes);
         } catch (IOException | RuntimeException e) {

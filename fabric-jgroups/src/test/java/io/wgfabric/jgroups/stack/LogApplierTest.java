@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class LogApplierTest {
-    private final RaftMailbox mailbox = new RaftMailbox();
+    private final RaftEventQueue mailbox = new RaftEventQueue();
     private final AtomicLong nanos = new AtomicLong(-5);
     private final CountDownLatch applyLatch = new CountDownLatch(1);
     private final CountDownLatch encodeLatch = new CountDownLatch(1);

@@ -36,7 +36,7 @@ class RaftProposalTrackerTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final List<RaftFrame> sent = new ArrayList<>();
-    private final RaftMailbox mailbox = new RaftMailbox();
+    private final RaftEventQueue mailbox = new RaftEventQueue();
     private final FrameSender network = (member, frame) -> sent.add(frame);
     private long nanos;
     private final RaftProposalTracker proposals =

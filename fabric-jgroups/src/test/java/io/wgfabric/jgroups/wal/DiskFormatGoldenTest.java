@@ -42,11 +42,11 @@ class DiskFormatGoldenTest {
     private Path directory;
 
     @SuppressWarnings("NullAway.Init")
-    private RaftDisk disk;
+    private RaftFileSystem disk;
 
     @BeforeEach
     void setUp() throws IOException {
-        disk = FileSystemRaftDisk.open(directory);
+        disk = LocalRaftFileSystem.open(directory);
     }
 
     @AfterEach

@@ -378,7 +378,7 @@ class WriteAheadLogTest {
 
     @Test
     void recoversFromCrashBetweenSegmentDeletions() throws IOException {
-        try (WriteAheadLog wal = WriteAheadLog.open(FileSystemRaftDisk.open(directory), "cluster/a", 150)) {
+        try (WriteAheadLog wal = WriteAheadLog.open(LocalRaftFileSystem.open(directory), "cluster/a", 150)) {
             wal.append(commands(1, 3, 1), 0);
             wal.append(commands(4, 4, 1), 0);
             wal.append(commands(3, 5, 2), 0);

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.client;
 
 import io.wgfabric.agent.client.ControlPlaneException;
-import io.wgfabric.api.Rejection;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.core.wire.ProblemType;
 import tools.jackson.core.JacksonException;
 
@@ -45,7 +45,7 @@ public final class FabricClientException extends RuntimeException {
     }
 
     /** Returns whether the state machine rejected the command for this reason. */
-    public boolean is(Rejection.Reason reason) {
+    public boolean is(CommandRejection.Reason reason) {
         return failure.is(reason);
     }
 

@@ -6,7 +6,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.core.wire.DeviceApiMessages.ImportedPeer;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.ImportedPeer;
 import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.Base64;

@@ -16,7 +16,7 @@ import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.policy.PolicyVersion;
 import io.wgfabric.core.access.PolicyEvaluator;
-import io.wgfabric.core.access.TrafficEndpoint;
+import io.wgfabric.core.access.TrafficSourceOrDestination;
 import io.wgfabric.core.wire.ApiResponses.PolicyExplanation;
 import io.wgfabric.core.wire.ApiResponses.PolicyImpact;
 import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
@@ -54,10 +54,10 @@ final class AccessPolicyResource {
         return view.cluster().flatMap(Cluster::accessPolicy);
     }
 
-    private static List<TrafficEndpoint> nodes(FabricView view) {
+    private static List<TrafficSourceOrDestination> nodes(FabricView view) {
         return view.nodes().stream()
                 .filter(Node::isActive)
-                .map(TrafficEndpoint::of)
+                .map(TrafficSourceOrDestination::of)
                 .toList();
     }
 
@@ -188,8 +188,8 @@ final class AccessPolicyResource {
     }
 
     private PolicyExplanation explain(FabricView view, String from, String to, PortRange ports) {
-        TrafficEndpoint source = resolveParty(view, from);
-        TrafficEndpoint target = resolveParty(view, to);
+        TrafficSourceOrDestination source = resolveParty(view, from);
+        TrafficSourceOrDestination target = resolveParty(view, to);
         AccessPolicy policy = activePolicy(view).orElse(null);
         if (policy == null) {
             return new PolicyExplanation(true, "no access policy is set, so all traffic is allowed", null);
@@ -211,17 +211,19 @@ final class AccessPolicyResource {
     }
 
     /** Parses a traffic source or destination: a node's name, ID or address, a subnet, or {@code internet}. */
-    private static TrafficEndpoint resolveParty(FabricView view, String text) {
+    private static TrafficSourceOrDestination resolveParty(FabricView view, String text) {
         if (text.equals(PolicySelector.INTERNET.value())) {
-            return TrafficEndpoint.of(Prefix.parse("0.0.0.0/0"));
+            return TrafficSourceOrDestination.of(Prefix.parse("0.0.0.0/0"));
         }
         try {
             Address address = Address.parse(text);
-            return view.node(address).map(TrafficEndpoint::of).orElseGet(() -> TrafficEndpoint.of(address.toPrefix()));
+            return view.node(address)
+                    .map(TrafficSourceOrDestination::of)
+                    .orElseGet(() -> TrafficSourceOrDestination.of(address.toPrefix()));
         } catch (IllegalArgumentException e) {
             return text.indexOf('/') < 0
-                    ? TrafficEndpoint.of(NodeResource.find(view, text))
-                    : TrafficEndpoint.of(validated(() -> Prefix.parse(text)));
+                    ? TrafficSourceOrDestination.of(NodeResource.find(view, text))
+                    : TrafficSourceOrDestination.of(validated(() -> Prefix.parse(text)));
         }
     }
 

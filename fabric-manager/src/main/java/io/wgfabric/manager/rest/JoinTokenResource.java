@@ -3,10 +3,10 @@ package io.wgfabric.manager.rest;
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
 
 import io.wgfabric.api.Command.RevokeToken;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -76,7 +76,7 @@ final class JoinTokenResource {
         support.respondAsync(exchange, support.submit(exchange, command), 200, outcome -> {
             // An unknown token means 403 for a joining node, but 404 here.
             if (outcome instanceof Outcome.Rejected rejected
-                    && rejected.rejection().reason() == Rejection.Reason.TOKEN_UNKNOWN) {
+                    && rejected.rejection().reason() == CommandRejection.Reason.TOKEN_UNKNOWN) {
                 throw notFound(id.text());
             }
             outcome.orThrow();
@@ -102,6 +102,6 @@ final class JoinTokenResource {
 
     private static ProblemDetailsException notFound(String id) {
         return new ProblemDetailsException(
-                404, Rejection.Reason.TOKEN_UNKNOWN, "token " + id + " not found; see 'fabric token list'");
+                404, CommandRejection.Reason.TOKEN_UNKNOWN, "token " + id + " not found; see 'fabric token list'");
     }
 }

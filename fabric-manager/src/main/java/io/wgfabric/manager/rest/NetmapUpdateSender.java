@@ -7,8 +7,8 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.core.netmap.PublishedNetmap;
@@ -134,7 +134,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
 
     /** Returns the version number of the CA that issued a verified certificate. It is 1 until the first CA rotation. */
     int caGenerationOf(X509Certificate certificate) {
-        SigningKeyGenerations cas = context.fabric().view().signingKeyGenerations(SigningKeyType.AUTHORITY);
+        SigningKeyVersions cas = context.fabric().view().signingKeyGenerations(SigningKeyType.AUTHORITY);
         return cas.newest() == 1 ? 1 : context.keyring().trustBundle().generationOf(certificate);
     }
 

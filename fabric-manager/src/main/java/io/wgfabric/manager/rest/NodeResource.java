@@ -6,9 +6,9 @@ import static io.wgfabric.manager.rest.routing.ProblemDetailsException.unavailab
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -375,7 +375,7 @@ final class NodeResource {
     static Node find(FabricView view, String idOrName) {
         Optional<Node> node = NodeId.isValid(idOrName) ? view.node(new NodeId(idOrName)) : findByName(view, idOrName);
         return node.orElseThrow(() -> new CommandRejectedException(
-                new Rejection(Rejection.Reason.NODE_UNKNOWN, "node not found; see 'fabric node list'")));
+                new CommandRejection(CommandRejection.Reason.NODE_UNKNOWN, "node not found; see 'fabric node list'")));
     }
 
     /** Finds a removed node by ID or name. Returns the latest match, or empty if a current node has that name. */

@@ -4,7 +4,7 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.core.DeviceRegistrationService;
+import io.wgfabric.core.AgentlessDeviceService;
 import io.wgfabric.core.NodeJoinService;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
@@ -15,20 +15,20 @@ import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.NetmapDriftDetector;
 import io.wgfabric.core.presence.NodePresenceTracker;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.InstantSource;
 
 /** The manager services on which the REST API depends. The clock gives the time on which the managers agree. */
 public record RestApiContext(
-        ReplicatedFabric fabric,
+        FabricStateReplica fabric,
         ClusterKeyring keyring,
         NodeJoinService admission,
         TokenIssuer tokens,
         SealingKeyRotation sealing,
         SigningKeyRotation signing,
         PresharedKeyIssuer preshared,
-        DeviceRegistrationService devices,
+        AgentlessDeviceService devices,
         NetmapPublisher netmaps,
         RejectedRequestAggregator refusals,
         NodePresenceTracker presence,

@@ -22,13 +22,13 @@ import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.core.wire.AgentlessDeviceMessages;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.ApiResponses;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.core.wire.CertificateResponse;
 import io.wgfabric.core.wire.CreateOperatorResponse;
-import io.wgfabric.core.wire.DeviceApiMessages;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatResponse;
 import io.wgfabric.core.wire.JoinRequest;
@@ -64,13 +64,13 @@ final class RestRouteTable {
     private final IpAddressResource addresses;
     private final BackupResource backups;
     private final NodeJoinResource joins;
-    private final OperatorResource operators;
+    private final OperatorCredentialResource operators;
     private final SigningKeyResource signing;
     private final MeshSettingsResource mesh;
     private final NodeConnectivityResource pairs;
     private final AccessPolicyResource policies;
     private final DnsResource dns;
-    private final DeviceResource devices;
+    private final AgentlessDeviceResource devices;
     private final CertificateResource certificates;
     private final WebUiSessionResource sessions;
     private final ManagerMetrics metrics;
@@ -93,13 +93,13 @@ final class RestRouteTable {
         addresses = new IpAddressResource(support);
         backups = new BackupResource(context, support);
         joins = new NodeJoinResource(context, support, auth, metrics);
-        operators = new OperatorResource(context, support);
+        operators = new OperatorCredentialResource(context, support);
         signing = new SigningKeyResource(context, support);
         mesh = new MeshSettingsResource(context, support);
         pairs = new NodeConnectivityResource(context, support);
         policies = new AccessPolicyResource(context, support);
         dns = new DnsResource(support);
-        devices = new DeviceResource(context, support);
+        devices = new AgentlessDeviceResource(context, support);
         certificates = new CertificateResource(context);
         sessions = new WebUiSessionResource(context, support, auth, sessionStore, oidc);
         table = Stream.concat(apiRoutes().stream(), WebUiAssets.routes().stream())
@@ -230,34 +230,34 @@ final class RestRouteTable {
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
                         .withSummary("Returns the keys of the WireGuard interface on which a"
                                 + " gateway accepts devices (nodes without an agent).")
-                        .returns(DeviceApiMessages.GatewayKeys.class),
+                        .returns(AgentlessDeviceMessages.GatewayKeys.class),
                 route(POST, "/v1/devices", devices::add, OPERATOR, MANAGER)
                         .withSummary(
                                 "Adds a device (a node without an agent). Its configuration file is returned only once.")
-                        .accepts(DeviceApiMessages.AddDeviceRequest.class)
-                        .returns(201, DeviceApiMessages.AddDeviceResponse.class),
+                        .accepts(AgentlessDeviceMessages.AddDeviceRequest.class)
+                        .returns(201, AgentlessDeviceMessages.AddDeviceResponse.class),
                 route(POST, "/v1/devices/join", devices::join, ANYONE)
                         .withSummary("Adds a device (an agentless WireGuard client) using a join token.")
-                        .accepts(DeviceApiMessages.DeviceJoinRequest.class)
-                        .returns(201, DeviceApiMessages.AddDeviceResponse.class)
+                        .accepts(AgentlessDeviceMessages.DeviceJoinRequest.class)
+                        .returns(201, AgentlessDeviceMessages.AddDeviceResponse.class)
                         .withoutIdempotencyKey()
                         .failsWith(403, 409),
                 route(POST, "/v1/devices/import", devices::importServer, ADMIN, MANAGER)
                         .withSummary("Imports an existing WireGuard server. The cluster's gateways replace that"
                                 + " server, and its peers become devices (nodes without an agent).")
-                        .accepts(DeviceApiMessages.DeviceImportRequest.class)
+                        .accepts(AgentlessDeviceMessages.DeviceImportRequest.class)
                         .withoutIdempotencyKey()
-                        .returns(DeviceApiMessages.GatewayList.class),
+                        .returns(AgentlessDeviceMessages.GatewayList.class),
                 route(GET, "/v1/gateways", devices::listGateways, VIEWER, MANAGER)
                         .withSummary("Returns the gateways (nodes that accept agentless WireGuard clients)"
                                 + " and the endpoint that those clients connect to.")
-                        .returns(DeviceApiMessages.GatewayList.class),
+                        .returns(AgentlessDeviceMessages.GatewayList.class),
                 route(PUT, "/v1/gateways", devices::setGateways, ADMIN, MANAGER)
                         .withSummary("Sets the gateways (nodes that accept agentless WireGuard clients),"
                                 + " or changes the endpoint or key that the gateways share.")
-                        .accepts(DeviceApiMessages.SetGatewaysRequest.class)
+                        .accepts(AgentlessDeviceMessages.SetGatewaysRequest.class)
                         .withoutIdempotencyKey()
-                        .returns(DeviceApiMessages.GatewayList.class),
+                        .returns(AgentlessDeviceMessages.GatewayList.class),
                 route(GET, "/v1/mesh", mesh::show, VIEWER, MANAGER)
                         .withSummary("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),

@@ -4,8 +4,8 @@ import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated;
 
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.wire.ApiRequests.RetireKeyRequest;
 import io.wgfabric.core.wire.SigningKeyInfo;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
@@ -40,7 +40,7 @@ final class SigningKeyResource {
         respond(exchange, key, context.signing().rotate(exchange.actor(), exchange.requestId(), key));
     }
 
-    private void respond(RestExchange exchange, SigningKeyType key, CompletionStage<SigningKeyGenerations> change) {
+    private void respond(RestExchange exchange, SigningKeyType key, CompletionStage<SigningKeyVersions> change) {
         support.respondAsync(
                 exchange, change, 200, keys -> row(key, keys, context.fabric().view()));
     }
@@ -59,7 +59,7 @@ final class SigningKeyResource {
         return validated(() -> SigningKeyType.parse(exchange.pathParam("key")));
     }
 
-    private SigningKeyInfo row(SigningKeyType key, SigningKeyGenerations keys, FabricView view) {
+    private SigningKeyInfo row(SigningKeyType key, SigningKeyVersions keys, FabricView view) {
         Integer outdatedNodes = key == SigningKeyType.AUTHORITY ? countOutdatedNodes(keys.used(), view) : null;
         String state = keys.isStable() ? "at-rest" : keys.used() < keys.newest() ? "next-known" : "old-kept";
         return new SigningKeyInfo(

@@ -2,8 +2,8 @@ package io.wgfabric.manager.rest;
 
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
 
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.core.wire.ApiRequests.SignInRequest;

@@ -11,8 +11,8 @@ import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.replica.OfflineStateLoader;
-import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.jgroups.OfflineRaftLog;
@@ -119,13 +119,13 @@ public final class BackupRestorer {
             throws IOException {
         AdvertisedAddresses baseAddresses = ManagerLauncher.preflight(settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
-        ReplicatedFabric fabric = null;
+        FabricStateReplica fabric = null;
         FailedInitCleanupHook cleanupHook = FailedInitCleanupHook.register(directory);
         long epoch = header.epoch() + 1;
         try {
             ClusterKeyring keyring =
                     ClusterKeyring.open(OfflineStateLoader.viewOf(state), sealer, environment.certificateLifetime());
-            BootstrapManager manager = BootstrapManager.prepare(keyring, environment.clock());
+            FirstManagerBootstrap manager = FirstManagerBootstrap.prepare(keyring, environment.clock());
             Path keyPath = directory.sealingKey(settings);
             SealingKeyFile keyFile = SealingKeyFile.create(keyPath, sealingKey, environment.passphrase());
             directory.markKeyFileCreated(keyPath);

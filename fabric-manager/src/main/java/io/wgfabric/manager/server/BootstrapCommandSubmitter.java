@@ -4,7 +4,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.log.ReplicatedLogException;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -17,7 +17,7 @@ final class BootstrapCommandSubmitter {
     private BootstrapCommandSubmitter() {}
 
     /** Submits a command and waits until it commits. Retries, because there is no leader at first. */
-    static void submit(ReplicatedFabric fabric, Actor actor, String requestId, Command command) {
+    static void submit(FabricStateReplica fabric, Actor actor, String requestId, Command command) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (true) {
             try {

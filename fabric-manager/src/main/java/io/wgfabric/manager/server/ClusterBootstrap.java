@@ -9,7 +9,7 @@ import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.manager.ClusterKeyring;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.state.InternalCommand.RaiseLevel;
@@ -32,10 +32,10 @@ final class ClusterBootstrap {
     private final byte[] sealingKey;
     private final OperatorCredential admin;
     private final BootstrapCluster bootstrap;
-    private final BootstrapManager manager;
+    private final FirstManagerBootstrap manager;
 
     private ClusterBootstrap(
-            byte[] sealingKey, OperatorCredential admin, BootstrapCluster bootstrap, BootstrapManager manager) {
+            byte[] sealingKey, OperatorCredential admin, BootstrapCluster bootstrap, FirstManagerBootstrap manager) {
         this.sealingKey = sealingKey;
         this.admin = admin;
         this.bootstrap = bootstrap;
@@ -51,10 +51,10 @@ final class ClusterBootstrap {
         OperatorCredential admin = OperatorCredential.generate();
         Operator operator = new Operator(admin.id(), "admin", Operator.AccessLevel.ADMIN, admin.hash());
         BootstrapCluster bootstrap = ClusterKeyring.bootstrap(cluster, pools, sealer, operator, clock.instant());
-        try (ReplicatedFabric scratch = ReplicatedFabric.open(new InMemoryReplicatedLog(), clock)) {
+        try (FabricStateReplica scratch = FabricStateReplica.open(new InMemoryReplicatedLog(), clock)) {
             BootstrapCommandSubmitter.submit(scratch, ACTOR, "init:bootstrap", bootstrap);
             ClusterKeyring keyring = ClusterKeyring.open(scratch.view(), sealer, environment.certificateLifetime());
-            return new ClusterBootstrap(sealingKey, admin, bootstrap, BootstrapManager.prepare(keyring, clock));
+            return new ClusterBootstrap(sealingKey, admin, bootstrap, FirstManagerBootstrap.prepare(keyring, clock));
         }
     }
 
@@ -80,7 +80,7 @@ final class ClusterBootstrap {
 
     /** Commits the commands that create the cluster. Also adds the first manager and stores its identity. */
     void commit(
-            ReplicatedFabric fabric, DataDirectory directory, ServerSettings settings, AdvertisedAddresses advertised)
+            FabricStateReplica fabric, DataDirectory directory, ServerSettings settings, AdvertisedAddresses advertised)
             throws IOException {
         BootstrapCommandSubmitter.submit(fabric, ACTOR, "init:bootstrap", bootstrap);
         ManagerLauncher.joinInitial(manager, fabric, ACTOR, directory, settings, advertised);

@@ -13,7 +13,7 @@ import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.manager.LeaderController;
 import io.wgfabric.core.manager.RejectedRequestAggregator;
 import io.wgfabric.core.presence.NodePresenceTracker;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.InternalCommand.UpdateNode;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.Heartbeat;
@@ -125,7 +125,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     }
 
     void start() {
-        ReplicatedFabric fabric = context.fabric();
+        FabricStateReplica fabric = context.fabric();
         NodePresenceTracker presence = context.presence();
         RejectedRequestAggregator refusals = context.refusals();
         executor.execute(this::runControlLoop);
@@ -167,7 +167,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
      * heartbeats to the other managers. The loop slows down when no work is pending.
      */
     private void runControlLoop() {
-        ReplicatedFabric fabric = context.fabric();
+        FabricStateReplica fabric = context.fabric();
         LeaderController controller = new LeaderController(fabric, fabric.log(), context.presence(), fabric::time);
         Fabric.Subscription subscription = fabric.watch(view -> changes.release());
         long lastChangeNanos = System.nanoTime();

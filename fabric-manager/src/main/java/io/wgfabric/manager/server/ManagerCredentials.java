@@ -1,8 +1,8 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
@@ -24,7 +24,7 @@ final class ManagerCredentials {
     private final ReloadableKeyManager keyManager;
     private volatile TrustBundle trustBundle;
 
-    private volatile @Nullable SigningKeyGenerations lastSigningKeys;
+    private volatile @Nullable SigningKeyVersions lastSigningKeys;
 
     ManagerCredentials(PrivateKey key, X509Certificate certificate, TrustBundle trustBundle) {
         keyManager = new ReloadableKeyManager(key, certificate, trustBundle);
@@ -45,7 +45,7 @@ final class ManagerCredentials {
 
     /** Updates the trusted CA certificates from the given cluster state. Cheap if the CAs are unchanged. */
     void updateTrustBundle(FabricView view) {
-        SigningKeyGenerations keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
+        SigningKeyVersions keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
         if (view.cluster().isPresent() && !keys.equals(lastSigningKeys)) {
             trustIfNewer(TrustBundle.of(Netmap.caCertificates(view)));
             lastSigningKeys = keys;

@@ -18,7 +18,7 @@ import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.SignedNetmap;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -49,7 +49,7 @@ final class ManagerLauncher {
             throws IOException {
         AdvertisedAddresses baseAddresses = preflight(settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
-        ReplicatedFabric fabric = null;
+        FabricStateReplica fabric = null;
         FailedInitCleanupHook cleanupHook = FailedInitCleanupHook.register(directory);
         try {
             ClusterBootstrap bootstrap = ClusterBootstrap.prepare(pools, environment);
@@ -126,8 +126,8 @@ final class ManagerLauncher {
      * and identity.
      */
     static void joinInitial(
-            BootstrapManager manager,
-            ReplicatedFabric fabric,
+            FirstManagerBootstrap manager,
+            FabricStateReplica fabric,
             Actor actor,
             DataDirectory directory,
             ServerSettings settings,
@@ -234,7 +234,7 @@ final class ManagerLauncher {
             SealingKeyFile keyFile,
             boolean awaitVoter)
             throws IOException {
-        ReplicatedFabric fabric = null;
+        FabricStateReplica fabric = null;
         try {
             IdentityStore.Identity identity = directory.identityStore().identity();
             DataDirectory.EpochState epoch = directory.epoch();
@@ -301,7 +301,7 @@ final class ManagerLauncher {
     private static Runnable renewalTask(
             DataDirectory directory,
             ManagerCredentials credentials,
-            ReplicatedFabric fabric,
+            FabricStateReplica fabric,
             SealingKeyFile keyFile,
             ManagerDependencies environment)
             throws IOException {
@@ -329,7 +329,7 @@ final class ManagerLauncher {
      * Releases the resources of a manager. Closes the replica and releases the data directory. Deletes the directory if
      * {@code discard} is set.
      */
-    static void cleanUp(DataDirectory directory, @Nullable ReplicatedFabric fabric, boolean discard)
+    static void cleanUp(DataDirectory directory, @Nullable FabricStateReplica fabric, boolean discard)
             throws IOException {
         // Clear the interrupt that aborted startup, so that it does not also abort the wait for the log's threads.
         boolean interrupted = Thread.interrupted();

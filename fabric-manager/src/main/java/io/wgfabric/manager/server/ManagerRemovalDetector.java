@@ -6,7 +6,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -46,7 +46,7 @@ final class ManagerRemovalDetector {
      * Creates a detector for this manager's removal from the cluster. It ignores removal reports that are older than
      * the local cluster state.
      */
-    static ManagerRemovalDetector of(DataDirectory directory, ManagerCredentials credentials, ReplicatedFabric fabric)
+    static ManagerRemovalDetector of(DataDirectory directory, ManagerCredentials credentials, FabricStateReplica fabric)
             throws IOException {
         IdentityStore.Identity identity = directory.identityStore().identity();
         ClusterTrustManager trust = new ClusterTrustManager(

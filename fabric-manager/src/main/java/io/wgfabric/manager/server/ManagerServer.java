@@ -7,7 +7,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.core.DeviceRegistrationService;
+import io.wgfabric.core.AgentlessDeviceService;
 import io.wgfabric.core.NodeJoinService;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
@@ -19,7 +19,7 @@ import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.MonotonicClock;
 import io.wgfabric.core.presence.NetmapDriftDetector;
 import io.wgfabric.core.presence.NodePresenceTracker;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.rest.ObservedPeerEndpoints;
 import io.wgfabric.manager.rest.RestApiContext;
@@ -152,7 +152,7 @@ public final class ManagerServer implements AutoCloseable {
             ServerSettings settings,
             AdvertisedAddresses advertised,
             ManagerAddressBook addressBook,
-            ReplicatedFabric fabric,
+            FabricStateReplica fabric,
             ManagerDependencies environment,
             SealingKeyFile keyFile,
             ManagerCredentials credentials)
@@ -176,7 +176,7 @@ public final class ManagerServer implements AutoCloseable {
                 new SealingKeyRotation(fabric, sealingKey),
                 new SigningKeyRotation(fabric, keyring, sealingKey, fabric.clock()),
                 new PresharedKeyIssuer(fabric, sealingKey),
-                new DeviceRegistrationService(fabric, keyring, refusals, presence, sealingKey),
+                new AgentlessDeviceService(fabric, keyring, refusals, presence, sealingKey),
                 netmaps,
                 refusals,
                 presence,
@@ -260,7 +260,7 @@ public final class ManagerServer implements AutoCloseable {
     }
 
     /** Returns this manager's replica of the cluster state. It is closed together with the server. */
-    public ReplicatedFabric fabric() {
+    public FabricStateReplica fabric() {
         return context.fabric();
     }
 

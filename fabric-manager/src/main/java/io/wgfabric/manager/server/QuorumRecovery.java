@@ -14,8 +14,8 @@ import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.replica.OfflineStateLoader;
-import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.jgroups.OfflineRaftLog;
@@ -250,7 +250,7 @@ public final class QuorumRecovery implements AutoCloseable {
         ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
         RaftReplicaLauncher launcher =
                 new RaftReplicaLauncher(identity.cluster(), self, credentials, new ManagerAddressBook(self));
-        try (ReplicatedFabric fabric = launcher.open(plan.epoch(), settings, directory, false, environment)) {
+        try (FabricStateReplica fabric = launcher.open(plan.epoch(), settings, directory, false, environment)) {
             RecoverCluster recover = new RecoverCluster(plan.epoch(), self, pending.reason());
             BootstrapCommandSubmitter.submit(fabric, Actor.system(pending.who()), "recover:" + plan.epoch(), recover);
             return fabric.view().revision();

@@ -6,7 +6,7 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.crypto.ClusterTrustManager;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;
@@ -35,7 +35,7 @@ final class RaftReplicaLauncher {
     }
 
     /** Opens the Raft log, restores the persisted state, and starts replicating. */
-    ReplicatedFabric open(
+    FabricStateReplica open(
             long epoch,
             ServerSettings settings,
             DataDirectory directory,
@@ -62,7 +62,7 @@ final class RaftReplicaLauncher {
                 new CertificateNodeIdResolver(cluster, credentials::trustBundle),
                 authorizer::isAllowed,
                 authorizer::isAllowedSource);
-        ReplicatedFabric fabric = ReplicatedFabric.open(
+        FabricStateReplica fabric = FabricStateReplica.open(
                 environment.logFactory().open(config), environment.clock(), environment.featureLevel());
         clock.set(fabric.clock());
         update(fabric, fabric.view());
@@ -70,7 +70,7 @@ final class RaftReplicaLauncher {
         return fabric;
     }
 
-    private void update(ReplicatedFabric fabric, FabricView view) {
+    private void update(FabricStateReplica fabric, FabricView view) {
         authorizer.update(fabric.log(), view);
         credentials.updateTrustBundle(view);
         addressBook.update(view, fabric.log().status());

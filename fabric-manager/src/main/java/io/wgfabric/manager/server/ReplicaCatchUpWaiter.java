@@ -4,7 +4,7 @@ import io.wgfabric.agent.system.LogBackoff;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.FeatureLevels;
 import java.io.IOException;
 import java.time.Duration;
@@ -35,7 +35,7 @@ final class ReplicaCatchUpWaiter {
      * @throws IOException if the replica halts or this manager is no longer a member
      */
     static void await(
-            ReplicatedFabric fabric,
+            FabricStateReplica fabric,
             NodeId self,
             ManagerAddressBook addressBook,
             ManagerRemovalDetector removalDetector,
@@ -59,28 +59,28 @@ final class ReplicaCatchUpWaiter {
      * Returns whether the managers have agreed on the current time. Also true if the cluster's feature level predates
      * that feature.
      */
-    private static boolean isClusterTimeReady(ReplicatedFabric fabric) {
+    private static boolean isClusterTimeReady(FabricStateReplica fabric) {
         return fabric.view().cluster().orElseThrow().level() < FeatureLevels.CLUSTER_TIME
                 || fabric.clock().clusterTime().isPresent();
     }
 
-    static void awaitVoter(ReplicatedFabric fabric, NodeId self, Consumer<String> progress) throws IOException {
+    static void awaitVoter(FabricStateReplica fabric, NodeId self, Consumer<String> progress) throws IOException {
         BooleanSupplier isVoter = () -> fabric.log().status().voters().contains(self.text());
         String message = "waiting for promotion to voter; the replica has caught up";
         awaitCondition(fabric, isVoter, null, () -> {}, () -> message, progress);
     }
 
-    private static boolean isMember(ReplicatedFabric fabric, NodeId self) {
+    private static boolean isMember(FabricStateReplica fabric, NodeId self) {
         FabricView view = fabric.view();
         return view.cluster().isPresent() && view.node(self).isPresent();
     }
 
     /** A wait condition that becomes true once a quorum read succeeds. Failed reads are retried. */
     private static final class QuorumReadCondition implements BooleanSupplier {
-        private final ReplicatedFabric fabric;
+        private final FabricStateReplica fabric;
         private CompletableFuture<FabricView> pendingRead;
 
-        QuorumReadCondition(ReplicatedFabric fabric) {
+        QuorumReadCondition(FabricStateReplica fabric) {
             this.fabric = fabric;
             pendingRead = fabric.freshView().toCompletableFuture();
         }
@@ -97,7 +97,7 @@ final class ReplicaCatchUpWaiter {
     }
 
     private static void awaitCondition(
-            ReplicatedFabric fabric,
+            FabricStateReplica fabric,
             BooleanSupplier condition,
             @Nullable ManagerRemovalDetector removalDetector,
             Runnable renewal,

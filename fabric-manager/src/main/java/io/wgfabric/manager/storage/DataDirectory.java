@@ -8,7 +8,7 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.core.storage.NodeFile;
+import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.jgroups.OfflineRaftLog;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -179,7 +179,7 @@ public final class DataDirectory implements AutoCloseable {
         boolean logExists = Files.exists(root.resolve(RAFT));
         // These files exist only if the manager joined a cluster or served; an interrupted init does not leave them.
         boolean admitted = Files.exists(root.resolve(MANAGERS))
-                || identityStore().directory().exists(NodeFile.PENDING_JOIN)
+                || identityStore().directory().exists(NodeDataFileName.PENDING_JOIN)
                 || (identityStore().hasJoined() && !logExists);
         if (admitted && logExists) {
             throw new IOException(root.resolve(SETTINGS) + " is missing, but " + root

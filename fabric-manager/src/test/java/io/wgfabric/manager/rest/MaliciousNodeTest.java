@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -92,7 +92,7 @@ class MaliciousNodeTest extends ManagerTestBase {
                     .join();
             assertTrue(
                     outcome instanceof Outcome.Rejected rejected
-                            && rejected.rejection().reason() == Rejection.Reason.NOT_ALLOWED,
+                            && rejected.rejection().reason() == CommandRejection.Reason.NOT_ALLOWED,
                     command.toString());
         }
         assertEquals(before.nodes(), manager.view().nodes());

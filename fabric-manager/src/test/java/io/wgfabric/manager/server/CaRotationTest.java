@@ -15,8 +15,8 @@ import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.TrustBundle;
@@ -57,7 +57,7 @@ class CaRotationTest extends ClusterTestBase {
                 .call("POST", "/v1/signing-keys/authority/retire", Map.of("generation", 1), String.class);
     }
 
-    private static SigningKeyGenerations keys(ManagerServer server) {
+    private static SigningKeyVersions keys(ManagerServer server) {
         return view(server).signingKeyGenerations(SigningKeyType.AUTHORITY);
     }
 

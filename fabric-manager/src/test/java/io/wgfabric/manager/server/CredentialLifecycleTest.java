@@ -125,7 +125,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
                 .plus(Duration.ofHours(1));
         ManagerDependencies defaults = TestCluster.environment();
         ManagerDependencies futureEnvironment = new ManagerDependencies(
-                TestHttpServerSelector.DEFAULT,
+                TestHttpServerFactory.DEFAULT,
                 defaults.logFactory(),
                 defaults.agentLauncher(),
                 futureClock,

@@ -26,7 +26,7 @@ import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.InternalCommand;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
@@ -46,7 +46,8 @@ import org.junit.jupiter.api.Test;
 class ReplicationAuthorizerTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
 
-    private final ReplicatedFabric fabric = ReplicatedFabric.open(new InMemoryReplicatedLog(), InstantSource.system());
+    private final FabricStateReplica fabric =
+            FabricStateReplica.open(new InMemoryReplicatedLog(), InstantSource.system());
     private int requests;
 
     @BeforeEach

@@ -13,13 +13,13 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.core.DeviceRegistrationService;
+import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.core.AgentlessDeviceService;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.wire.DeviceApiMessages.SetGatewaysRequest;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.SetGatewaysRequest;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.io.InputStream;
@@ -108,7 +108,7 @@ final class SampleRequests {
     private static void makeGateway(NodeId node, TestManager manager) {
         List<String> gateways = List.of(node.text(), manager.context.self().text());
         SetGatewaysRequest request = new SetGatewaysRequest(gateways, null, null, null);
-        DeviceRegistrationService devices = manager.context.devices();
+        AgentlessDeviceService devices = manager.context.devices();
         devices.setGateways(Actor.system("test"), TestCluster.newRequestId(), request)
                 .toCompletableFuture()
                 .join();
@@ -223,7 +223,7 @@ final class SampleRequests {
         }
     }
 
-    private static SigningKeyGenerations tokenSigningKeys(TestManager manager) {
+    private static SigningKeyVersions tokenSigningKeys(TestManager manager) {
         return manager.view().signingKeyGenerations(SigningKeyType.TOKEN);
     }
 }

@@ -20,7 +20,7 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
-import io.wgfabric.core.DeviceRegistrationService;
+import io.wgfabric.core.AgentlessDeviceService;
 import io.wgfabric.core.NodeJoinService;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
@@ -45,7 +45,7 @@ import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.NetmapDriftDetector;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.ratelimit.RateLimiter;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.JoinRequest;
@@ -54,7 +54,7 @@ import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.PermissiveClientTrustManager;
 import io.wgfabric.manager.server.ManagerHttpServer;
 import io.wgfabric.manager.server.TestCluster;
-import io.wgfabric.manager.server.TestHttpServerSelector;
+import io.wgfabric.manager.server.TestHttpServerFactory;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.security.KeyPair;
@@ -85,7 +85,7 @@ final class TestManager implements AutoCloseable {
     record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
 
     private TestManager(AccessLevel access, Duration stallTimeout, int burst) {
-        this(access, stallTimeout, burst, TestHttpServerSelector.DEFAULT);
+        this(access, stallTimeout, burst, TestHttpServerFactory.DEFAULT);
     }
 
     private TestManager(AccessLevel access, Duration stallTimeout, int burst, ManagerHttpServer frontend) {
@@ -93,7 +93,7 @@ final class TestManager implements AutoCloseable {
         NodeId self = NodeId.of(RANDOM.nextLong());
         byte[] sealingKey = SecretCipher.generateKey();
         SecretCipher sealer = new SecretCipher(sealingKey);
-        ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
+        FabricStateReplica fabric = FabricStateReplica.open(log, clock);
         Operator first = new Operator(operator.id(), "first", access, operator.hash());
         List<Prefix> pools = List.of(Prefix.parse("10.0.0.0/16"));
         submit(fabric, ClusterKeyring.bootstrap(cluster, pools, sealer, first, clock.instant()));
@@ -115,7 +115,7 @@ final class TestManager implements AutoCloseable {
                 new SealingKeyRotation(fabric, view -> Bytes.of(sealingKey)),
                 new SigningKeyRotation(fabric, keyring, view -> Bytes.of(sealingKey), clock),
                 new PresharedKeyIssuer(fabric, view -> Bytes.of(sealingKey)),
-                new DeviceRegistrationService(fabric, keyring, rejections, presence, view -> Bytes.of(sealingKey)),
+                new AgentlessDeviceService(fabric, keyring, rejections, presence, view -> Bytes.of(sealingKey)),
                 netmaps,
                 rejections,
                 presence,
@@ -236,7 +236,7 @@ final class TestManager implements AutoCloseable {
         return submit(context.fabric(), command);
     }
 
-    private static Outcome submit(ReplicatedFabric fabric, Command command) {
+    private static Outcome submit(FabricStateReplica fabric, Command command) {
         return fabric.submit(Actor.system("test"), TestCluster.newRequestId(), command)
                 .toCompletableFuture()
                 .join()

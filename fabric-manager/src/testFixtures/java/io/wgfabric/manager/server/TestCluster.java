@@ -93,7 +93,7 @@ public final class TestCluster implements AutoCloseable {
     private static ManagerDependencies environment(ReplicatedLogFactory logFactory, InstantSource clock) {
         // With a one-hour lifetime, certificates are renewed within a second of a CA change instead of half a minute.
         return new ManagerDependencies(
-                        TestHttpServerSelector.DEFAULT, logFactory, new FailingAgentLauncher(), clock, line -> {})
+                        TestHttpServerFactory.DEFAULT, logFactory, new FailingAgentLauncher(), clock, line -> {})
                 .withCertificateLifetime(Duration.ofHours(1));
     }
 

@@ -4,7 +4,7 @@ import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.rest.routing.ProblemDetails;

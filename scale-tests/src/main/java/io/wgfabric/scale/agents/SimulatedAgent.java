@@ -3,7 +3,7 @@ package io.wgfabric.scale.agents;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.netmap.NetmapGapException;
+import io.wgfabric.core.netmap.MissedNetmapDeltaException;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.presence.NodePresenceTracker;
@@ -326,7 +326,7 @@ final class SimulatedAgent {
             } else if (line.startsWith("{\"gone\":")) {
                 counters.removalNotices.increment();
             }
-        } catch (NetmapGapException e) {
+        } catch (MissedNetmapDeltaException e) {
             counters.deltaGaps.increment();
             version = version.withoutSigner();
             scheduler.execute(source::disconnect);
@@ -343,7 +343,7 @@ final class SimulatedAgent {
         }
     }
 
-    private void applyDelta(String line) throws NetmapGapException {
+    private void applyDelta(String line) throws MissedNetmapDeltaException {
         VerifiedNetmap current = verifiedNetmap;
         if (current != null) {
             verifiedNetmap = joinedNode.verifier().applyDelta(current, line, 1);

@@ -13,7 +13,7 @@ import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.DebianPackageInstaller;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -47,7 +47,7 @@ final class BenchmarkCluster implements AutoCloseable {
             throws IOException {
         this.etcd = etcd;
         BenchmarkCertificateAuthority ca =
-                new BenchmarkCertificateAuthority(TestFiles.createTempDirectory(run.workDirectory(), "keys"));
+                new BenchmarkCertificateAuthority(TestFileUtils.createTempDirectory(run.workDirectory(), "keys"));
         cluster = builder.withEmbeddedApp("", (self, addresses) -> {
                     int index = addresses.indexOf(self.address());
                     try {

@@ -3,7 +3,7 @@ package io.wgfabric.scale.bench;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.scale.report.HtmlTablePage;
 import io.wgfabric.scale.report.MarkdownTable;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -131,7 +131,7 @@ final class BenchmarkRun implements AutoCloseable {
     @Override
     public void close() {
         if (!Boolean.getBoolean("bench.keep")) {
-            TestFiles.deleteRecursively(workDirectory);
+            TestFileUtils.deleteRecursively(workDirectory);
         }
     }
 }

@@ -11,7 +11,7 @@ import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.io.IOException;
 import java.net.URL;
 import java.nio.file.Path;
@@ -268,7 +268,7 @@ public final class BuildComparisonBenchmark {
     /** Returns the CPU time of a node's main process, including children. See stat fields 14 to 17 in proc(5). */
     private static double cpuMillis(FabricNode node) {
         String stat =
-                TestFiles.read(Path.of("/proc", Long.toString(node.machine().pid()), "stat"), 0);
+                TestFileUtils.read(Path.of("/proc", Long.toString(node.machine().pid()), "stat"), 0);
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         return 10.0 * Arrays.stream(fields, 11, 15).mapToLong(Long::parseLong).sum();
     }

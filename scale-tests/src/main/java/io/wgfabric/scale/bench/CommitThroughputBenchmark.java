@@ -2,8 +2,8 @@ package io.wgfabric.scale.bench;
 
 import static io.wgfabric.scale.bench.BenchmarkCluster.loopbackBuilder;
 
-import io.wgfabric.scale.bench.member.BuiltInRaftMemberMain;
 import io.wgfabric.scale.bench.member.JGroupsRaftMemberMain;
+import io.wgfabric.scale.bench.member.RaftBenchmarkNodeMain;
 import java.util.List;
 
 /**
@@ -25,7 +25,7 @@ public final class CommitThroughputBenchmark {
     public static void main(String[] arguments) throws Exception {
         int seconds = BenchmarkRun.intOption("seconds", 10);
         try (BenchmarkRun run = BenchmarkRun.begin("commits");
-                BenchmarkCluster fabric = BenchmarkCluster.start(run, loopbackBuilder(), BuiltInRaftMemberMain.class);
+                BenchmarkCluster fabric = BenchmarkCluster.start(run, loopbackBuilder(), RaftBenchmarkNodeMain.class);
                 BenchmarkCluster upstream =
                         BenchmarkCluster.start(run, loopbackBuilder(), JGroupsRaftMemberMain.class);
                 BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, loopbackBuilder());

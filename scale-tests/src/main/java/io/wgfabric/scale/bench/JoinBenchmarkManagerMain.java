@@ -11,7 +11,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
@@ -89,7 +89,7 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
 
     @Override
     public String status() {
-        RaftMemberStatus status = ((ReplicatedFabric) fabric.fabric()).log().status();
+        RaftMemberStatus status = ((FabricStateReplica) fabric.fabric()).log().status();
         boolean allVotersJoined = status.voters().size() == BenchmarkCluster.DEFAULT_SIZE;
         return (allVotersJoined ? status.role().name().toLowerCase(Locale.ROOT) : "growing") + " " + status.term() + " "
                 + token;

@@ -17,14 +17,14 @@ final class NamespaceBenchmarkCluster {
     private final BenchmarkCluster cluster;
     private final LinkFaultInjector linkFaults = new LinkFaultInjector();
     private final int size;
-    private final WriteProbeOutputParser probeLog;
+    private final WriteAvailabilityLogParser probeLog;
 
     NamespaceBenchmarkCluster(BenchmarkCluster cluster) {
         this.cluster = cluster;
         size = cluster.clientAddresses().size();
         NamespaceHost host = cluster.cluster.network().add("client", "10.77.9.9");
         LinkFaultInjector.shortenTcpTimeout(host);
-        probeLog = new WriteProbeOutputParser(host.logFile(), size);
+        probeLog = new WriteAvailabilityLogParser(host.logFile(), size);
         List<String> addresses = cluster.clientAddresses().stream()
                 .map(address -> (cluster.isEtcd() ? "http://" : "") + address)
                 .toList();
@@ -47,7 +47,7 @@ final class NamespaceBenchmarkCluster {
         linkFaults.setIsolated(node(member).host(), isolated);
     }
 
-    WriteProbeOutputParser probeLog() {
+    WriteAvailabilityLogParser probeLog() {
         return probeLog.refresh();
     }
 
@@ -70,10 +70,10 @@ final class NamespaceBenchmarkCluster {
      * have succeeded recently.
      */
     boolean isConverged(long sinceNanos, long minAppliedIndex) {
-        WriteProbeOutputParser current = probeLog.refresh();
+        WriteAvailabilityLogParser current = probeLog.refresh();
         String leader = current.status(0).leader();
         for (int i = 0; i < size; i++) {
-            WriteProbeOutputParser.MemberStatus status = current.status(i);
+            WriteAvailabilityLogParser.MemberStatus status = current.status(i);
             boolean agrees = status.leader().equals(leader)
                     && status.term() == current.highestTerm()
                     && status.voters() == size

@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench;
 
 import static io.wgfabric.scale.bench.NamespaceBenchmarkCluster.clusterBuilder;
 
-import io.wgfabric.scale.bench.member.BuiltInRaftMemberMain;
+import io.wgfabric.scale.bench.member.RaftBenchmarkNodeMain;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
@@ -120,7 +120,7 @@ public final class PartitionWriteOutageBenchmark {
             PartitionWriteOutageBenchmark benchmark = new PartitionWriteOutageBenchmark(run);
             for (int size : sizes) {
                 try (BenchmarkCluster fabric =
-                                BenchmarkCluster.start(run, clusterBuilder(size), BuiltInRaftMemberMain.class);
+                                BenchmarkCluster.start(run, clusterBuilder(size), RaftBenchmarkNodeMain.class);
                         BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, clusterBuilder(size))) {
                     Map<String, NamespaceBenchmarkCluster> systems = new LinkedHashMap<>();
                     systems.put("fabric", new NamespaceBenchmarkCluster(fabric));
@@ -189,7 +189,7 @@ public final class PartitionWriteOutageBenchmark {
 
         /** Returns whether the other members have detected the partition and writes have been succeeding steadily. */
         boolean isSteady() {
-            WriteProbeOutputParser log = cluster.probeLog();
+            WriteAvailabilityLogParser log = cluster.probeLog();
             boolean detected = system.equals("etcd")
                     || IntStream.range(0, cluster.size())
                             .filter(i -> i != victim)
@@ -211,7 +211,7 @@ public final class PartitionWriteOutageBenchmark {
         }
 
         private double maxGapMillisSince(long sinceNanos) {
-            WriteProbeOutputParser log = cluster.probeLog();
+            WriteAvailabilityLogParser log = cluster.probeLog();
             return Math.max(log.maxGapMillis(0, sinceNanos), (System.nanoTime() - log.lastAckNanos(0)) / 1e6);
         }
 

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Measures whether a Raft cluster keeps accepting writes. It writes 8 KiB 20 times per second, with a burst of 100
  * writes every two seconds. It uses one member until that member fails or does not respond for 500 ms, then sends
  * pending and later writes to the next one. Prints {@code a 0 NANOS} for each acknowledged write, and each member's
- * status, in the format that {@link WriteProbeOutputParser} parses.
+ * status, in the format that {@link WriteAvailabilityLogParser} parses.
  */
 public final class WriteAvailabilityProbeMain {
     private static final int VALUE_BYTES = 8192;

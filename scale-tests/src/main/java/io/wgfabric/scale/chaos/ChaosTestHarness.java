@@ -11,7 +11,7 @@ import io.wgfabric.simulation.machine.ClockSkewInjector;
 import io.wgfabric.simulation.machine.DebianPackageInstaller;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.netns.LinkFaultInjector;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -185,7 +185,7 @@ final class ChaosTestHarness implements AutoCloseable {
         summary.put("violations", violations);
         String json = Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(summary);
         System.out.println(json);
-        TestFiles.write(SUMMARY_DIRECTORY.resolve(name + ".json"), json + "\n");
+        TestFileUtils.write(SUMMARY_DIRECTORY.resolve(name + ".json"), json + "\n");
         if (!violations.isEmpty()) {
             throw new AssertionError("found " + violations.size() + " violations; first: " + violations.get(0)
                     + "; logs in " + cluster.fabric.logDirectory() + ", seed " + seed);

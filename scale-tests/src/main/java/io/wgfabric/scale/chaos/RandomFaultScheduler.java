@@ -3,7 +3,7 @@ package io.wgfabric.scale.chaos;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.ClockSkewInjector;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -258,7 +258,7 @@ final class RandomFaultScheduler {
     private void wipeDisks(Set<FabricNode> victims) {
         for (FabricNode host : victims) {
             host.kill();
-            TestFiles.deleteRecursively(host.host().dataDirectory());
+            TestFileUtils.deleteRecursively(host.host().dataDirectory());
             host.relaunch();
             if (host.machine().awaitExit() == 0) {
                 recorder.recordViolation(host
@@ -339,6 +339,6 @@ final class RandomFaultScheduler {
     }
 
     private void log(String message) {
-        TestFiles.append(logFile, Instant.now() + " " + message + "\n");
+        TestFileUtils.append(logFile, Instant.now() + " " + message + "\n");
     }
 }

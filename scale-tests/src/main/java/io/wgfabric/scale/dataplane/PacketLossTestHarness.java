@@ -7,7 +7,7 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.DebianPackageInstaller;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -150,6 +150,6 @@ final class PacketLossTestHarness {
     /** Prints a report and appends it to a file in {@code target/dataplane}. */
     static void report(String name, String text) {
         System.out.println("\n" + name + "\n" + text);
-        TestFiles.append(Path.of("target", "dataplane", "report.txt"), "\n" + name + "\n" + text + "\n");
+        TestFileUtils.append(Path.of("target", "dataplane", "report.txt"), "\n" + name + "\n" + text + "\n");
     }
 }

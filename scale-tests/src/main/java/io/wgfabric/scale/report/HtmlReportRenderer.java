@@ -18,13 +18,13 @@ final class HtmlReportRenderer {
     /** The markup rendered so far, already escaped. */
     private final StringBuilder body = new StringBuilder();
 
-    private final ReportSnapshot report;
+    private final ReportData report;
 
-    private HtmlReportRenderer(ReportSnapshot report) {
+    private HtmlReportRenderer(ReportData report) {
         this.report = report;
     }
 
-    static String render(ReportSnapshot report) {
+    static String render(ReportData report) {
         HtmlReportRenderer renderer = new HtmlReportRenderer(report);
         renderer.appendHeader();
         renderer.appendTimeline();

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.report;
 
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -25,7 +25,7 @@ public final class LatencyTarget {
         String line = "Latency target %s: %s: %s (target %s)"
                 .formatted(met ? "met" : "missed", name, Durations.format(measured), Durations.format(target));
         System.out.println(line);
-        TestFiles.append(REPORT_FILE, line + "\n");
+        TestFileUtils.append(REPORT_FILE, line + "\n");
         Duration limit = Boolean.getBoolean("bench.enforce")
                 ? target
                 : target.multipliedBy(2).plus(TOLERANCE);

@@ -24,12 +24,12 @@ final class TimelinePlot {
     /** The position of an event's label above the plot. Row -1 means that the label does not fit and is hidden. */
     private record MarkerLabel(NodeTimelineEvent marker, double x, int row, boolean leftOfMarker) {}
 
-    private final ReportSnapshot report;
+    private final ReportData report;
     private final PlotAxis timeAxis;
     private final List<MarkerLabel> labels;
     private final PlotArea plotArea;
 
-    private TimelinePlot(ReportSnapshot report) {
+    private TimelinePlot(ReportData report) {
         this.report = report;
         List<NodeTimelineEvent> events = report.events();
         timeAxis = PlotAxis.covering(
@@ -40,7 +40,7 @@ final class TimelinePlot {
         plotArea = new PlotArea(LEFT, top, RIGHT, top + PLOT_HEIGHT);
     }
 
-    static String render(ReportSnapshot report) {
+    static String render(ReportData report) {
         return new TimelinePlot(report).draw();
     }
 
@@ -92,7 +92,7 @@ final class TimelinePlot {
     }
 
     /** Returns the event types to plot as curves. Omits types that never occurred. The order sets the colors. */
-    static List<NodeTimelineEvent.EventType> milestoneTypes(ReportSnapshot report) {
+    static List<NodeTimelineEvent.EventType> milestoneTypes(ReportData report) {
         return Stream.of(NodeTimelineEvent.EventType.values())
                 .filter(type -> type.isMilestone() && !report.milestones(type).isEmpty())
                 .toList();

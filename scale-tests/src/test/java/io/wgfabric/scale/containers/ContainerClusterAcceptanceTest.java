@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.containers.ContainerPrivilege;
 import io.wgfabric.simulation.lab.DemoClusterScenarios;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -55,7 +55,7 @@ final class ContainerClusterAcceptanceTest {
         cluster.close();
         assertEquals(List.of(), cluster.leakedResources());
         assertTrue(
-                TestFiles.read(cluster.logDirectory().resolve("p3.log"), 0).contains("usage limit"),
+                TestFileUtils.read(cluster.logDirectory().resolve("p3.log"), 0).contains("usage limit"),
                 "log of the rejected peer must be retained");
     }
 

@@ -8,7 +8,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ParallelTaskRunner;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,7 +82,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
         String pskLine = index % 2 == 0 ? "PresharedKey = " + device.sh("wg genpsk") + "\n" : "";
         String address = "10.8.0." + (index + 2);
         device.setHostsEntry("vpn.example.org", FLOATING_IP);
-        wgQuickUp(device, TestFiles.write(device.disk().resolve("home.conf"), """
+        wgQuickUp(device, TestFileUtils.write(device.disk().resolve("home.conf"), """
                 [Interface]
                 PrivateKey = %s
                 Address = %s/24
@@ -111,7 +111,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
     void importedClientsWorkWithUnchangedConfig() {
         String privateKey = oldServer.sh("wg genkey");
         String publicKey = oldServer.sh("echo $1 | wg pubkey", privateKey);
-        Path file = TestFiles.write(
+        Path file = TestFileUtils.write(
                 oldServer.disk().resolve("wg0.conf"),
                 "# Server\n[Interface]\nPrivateKey = " + privateKey
                         + "\nAddress = 10.8.0.1/24\nListenPort = 51900\nPreUp = \n"

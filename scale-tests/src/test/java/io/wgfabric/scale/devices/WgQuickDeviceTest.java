@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -104,7 +104,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     @Test
     void enforcesPolicyOnDeviceTraffic() {
         assertTrue(db.host().isConnectionRefused(phoneAddress, PORT));
-        Path policy = TestFiles.write(network.directory().resolve("policy.yaml"), """
+        Path policy = TestFileUtils.write(network.directory().resolve("policy.yaml"), """
                 rules:
                   - {from: ["role:device"], to: ["node:db"], ports: [tcp/5432]}
                   - {from: ["node:db"], to: ["tag:staff"], ports: [tcp/22]}

@@ -98,8 +98,8 @@ final class RunbookTest {
             }
             return result.status() == 0 ? "" : "exit status " + result.status() + ":\n" + output;
         }
-        boolean matches = TranscriptMatcher.matches(entry.output(), result.lines());
-        if (UPDATE_DOCUMENT && !(matches && TranscriptMatcher.isPartial(entry.output()))) {
+        boolean matches = CommandOutputMatcher.matches(entry.output(), result.lines());
+        if (UPDATE_DOCUMENT && !(matches && CommandOutputMatcher.isPartial(entry.output()))) {
             updatedEntries.put(entry, entry.with(result.command(), result.lines()));
             return "";
         }

@@ -149,7 +149,7 @@ final class ShellTranscriptRunner implements AutoCloseable {
     private static boolean shouldRetry(Entry entry, CommandOutput output) {
         return UNSPECIFIED_OUTPUT.contains(entry.output())
                 ? entry.output().isEmpty() && output.status() != 0
-                : !TranscriptMatcher.matches(entry.output(), output.lines());
+                : !CommandOutputMatcher.matches(entry.output(), output.lines());
     }
 
     private static String idType(String id) {

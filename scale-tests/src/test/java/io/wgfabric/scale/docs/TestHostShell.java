@@ -3,7 +3,7 @@ package io.wgfabric.scale.docs;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,7 +44,7 @@ final class TestHostShell {
         this.host = host;
         this.sharedDirectory = sharedDirectory;
         disk = host.disk();
-        TestFiles.createDirectories(disk.resolve("lib"));
+        TestFileUtils.createDirectories(disk.resolve("lib"));
     }
 
     /** The output and exit status of a command. The status is 0 for a daemon that is still running. */

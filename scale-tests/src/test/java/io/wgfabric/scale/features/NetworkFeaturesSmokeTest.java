@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -129,7 +129,7 @@ final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
     void policyAllowsOnlyListedSourcesAndPorts() {
         awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4());
         cluster.runCliJson("node", "tag", "web", "+web");
-        Path policy = TestFiles.write(network.directory().resolve("policy.yaml"), """
+        Path policy = TestFileUtils.write(network.directory().resolve("policy.yaml"), """
                 rules:
                   - {from: ["tag:web"], to: ["node:db"], ports: [tcp/5432]}
                 """);

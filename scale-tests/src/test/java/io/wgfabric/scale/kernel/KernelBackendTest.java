@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.scale.coexistence.CoexistingSoftware;
+import io.wgfabric.scale.coexistence.ThirdPartySoftwareFixture;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,7 +68,7 @@ final class KernelBackendTest {
         String launcher = Path.of("..", "fabric").toRealPath().toString();
         run(BUILD_TIMEOUT_SECONDS, launcher, "--version");
         Path coexistenceScripts = Path.of("target", "neighbours").toAbsolutePath();
-        CoexistingSoftware.writeScripts(coexistenceScripts);
+        ThirdPartySoftwareFixture.writeScripts(coexistenceScripts);
         String vm = Path.of("src", "kernel", "vm").toAbsolutePath().toString();
         String story = Path.of("src", "kernel", "story").toAbsolutePath().toString();
         Path output = run(TIMEOUT_SECONDS, vm, story, coexistenceScripts.toString(), launcher);

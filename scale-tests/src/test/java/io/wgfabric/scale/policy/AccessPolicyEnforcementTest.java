@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,7 +89,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
         advertiseAndApprove(db, DB_SUBNETS);
         cluster.runCliJson("node", "tag", "web", "+web");
         cluster.runCliJson("node", "tag", "db", "+db");
-        Path policy = TestFiles.write(network.directory().resolve("policy.yaml"), POLICY);
+        Path policy = TestFileUtils.write(network.directory().resolve("policy.yaml"), POLICY);
         cluster.runCliJson("policy", "set", policy.toString());
         awaitPacketFilters();
     }

@@ -5,7 +5,7 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,7 +58,7 @@ final class PolicyPropagationTest extends NamespaceTestBase {
         String policy = IntStream.range(0, ruleCount)
                 .mapToObj(rule -> "{from: [\"node:p1\"], to: [\"*\"], ports: [tcp/%d]}".formatted(port + 100 * rule))
                 .collect(Collectors.joining(", ", "rules: [", "]"));
-        Path file = TestFiles.write(network.directory().resolve("policy.yaml"), policy);
+        Path file = TestFileUtils.write(network.directory().resolve("policy.yaml"), policy);
         Instant start = Instant.now();
         Duration commandTime = Durations.measure(() -> cluster.runCliJson("policy", "set", file.toString()));
         List<Duration> times = cluster.peers().stream()
@@ -72,7 +72,7 @@ final class PolicyPropagationTest extends NamespaceTestBase {
     private Instant awaitPolicyInstalled(FabricNode peer) {
         Await.until(
                 peer + " to install the policy",
-                () -> TestFiles.read(monitorLog(peer), 0).contains(" " + port));
+                () -> TestFileUtils.read(monitorLog(peer), 0).contains(" " + port));
         return Instant.ofEpochMilli(monitorLog(peer).toFile().lastModified());
     }
 }

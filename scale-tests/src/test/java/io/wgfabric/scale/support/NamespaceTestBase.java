@@ -7,7 +7,7 @@ import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import io.wgfabric.simulation.netns.NamespaceNetwork;
 import java.nio.file.Path;
@@ -88,7 +88,7 @@ public abstract class NamespaceTestBase {
     }
 
     private static boolean knowsName(FabricNode node, String name) {
-        String netmap = TestFiles.read(node.host().dataDirectory().resolve("netmap.jws"), 0);
+        String netmap = TestFileUtils.read(node.host().dataDirectory().resolve("netmap.jws"), 0);
         return netmap.contains(name) || node.host().readFile("/etc/hosts").contains(name);
     }
 

@@ -14,7 +14,7 @@ import io.wgfabric.simulation.machine.KernelLimitChecker;
 import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.machine.TestMachine;
 import io.wgfabric.simulation.machine.TestNetwork;
 import io.wgfabric.simulation.netns.NamespaceNetwork;
@@ -435,9 +435,9 @@ public final class FabricCluster implements AutoCloseable {
     public synchronized RestClient restClient() {
         if (restClient == null) {
             LocalMachine first = node("m1").local();
-            Path credentialFile = TestFiles.write(
+            Path credentialFile = TestFileUtils.write(
                     network.directory().resolve("operator.json"),
-                    TestFiles.read(first.hostPath(first.dataDirectory().resolve("operator.json")), 0));
+                    TestFileUtils.read(first.hostPath(first.dataDirectory().resolve("operator.json")), 0));
             restClient = new RestClient(
                     (LocalMachine) network.add("client", Role.MGMT, MAX_NODES), credentialFile, this::managers);
         }

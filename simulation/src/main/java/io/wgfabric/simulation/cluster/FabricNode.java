@@ -9,7 +9,7 @@ import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.ProcessResourceUsage;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.machine.TestMachine;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.time.Duration;
@@ -155,7 +155,7 @@ public final class FabricNode {
     /** Deletes the node's data directory. The next node launched on this machine gets a different name. */
     public synchronized void wipe() {
         local().logEvent("Data directory wiped");
-        TestFiles.deleteRecursively(local().dataDirectory());
+        TestFileUtils.deleteRecursively(local().dataDirectory());
         name = machine.name() + "-" + ++incarnation;
         addresses = List.of();
     }

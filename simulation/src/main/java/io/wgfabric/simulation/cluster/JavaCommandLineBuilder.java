@@ -7,7 +7,7 @@ import io.wgfabric.cli.cds.CdsTrainingRun;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -164,7 +164,7 @@ public final class JavaCommandLineBuilder {
     }
 
     private static void dumpArchive(Path file) {
-        Path directory = TestFiles.createTempDirectory(file.resolveSibling("archiving"), "classes-");
+        Path directory = TestFileUtils.createTempDirectory(file.resolveSibling("archiving"), "classes-");
         Path classList = directory.resolve("classes.list");
         Path tempFile = directory.resolve("classes.jsa");
         try {
@@ -175,7 +175,7 @@ public final class JavaCommandLineBuilder {
         } catch (IOException e) {
             throw new TestClusterException("cannot save the CDS archive: " + e.getMessage(), e);
         } finally {
-            TestFiles.deleteRecursively(directory);
+            TestFileUtils.deleteRecursively(directory);
         }
     }
 

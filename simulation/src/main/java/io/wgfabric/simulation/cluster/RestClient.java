@@ -30,10 +30,10 @@ import tools.jackson.databind.JsonNode;
 public final class RestClient {
     private static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
-    /** The extra time added to each request timeout. It lets {@link RestProxy} report the result. */
+    /** The extra time added to each request timeout. It lets {@link TestNetworkRestProxy} report the result. */
     private static final long GRACE_MILLIS = 5_000;
 
-    /** A REST request that {@link RestProxy} sends to one manager. {@code key} is the idempotency key. */
+    /** A REST request that {@link TestNetworkRestProxy} sends to one manager. {@code key} is the idempotency key. */
     record Request(
             long id,
             String manager,
@@ -68,7 +68,8 @@ public final class RestClient {
         if (machine instanceof NamespaceHost host) {
             LinkFaultInjector.shortenTcpTimeout(host);
         }
-        Process proxy = machine.spawnPiped(JavaCommandLineBuilder.forMainClass(RestProxy.class, credentialFile));
+        Process proxy =
+                machine.spawnPiped(JavaCommandLineBuilder.forMainClass(TestNetworkRestProxy.class, credentialFile));
         out = new PrintStream(proxy.getOutputStream(), true, StandardCharsets.UTF_8);
         Thread reader = new Thread(() -> readResponses(proxy), "rest-replies");
         reader.setDaemon(true);

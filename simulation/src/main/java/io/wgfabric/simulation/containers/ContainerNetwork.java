@@ -4,7 +4,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.machine.TestMachine;
 import io.wgfabric.simulation.machine.TestNetwork;
 import java.nio.file.Path;
@@ -98,7 +98,7 @@ public final class ContainerNetwork extends TestNetwork {
     @Override
     protected void removeMachines() {
         ParallelTaskRunner.map(
-                machines, machine -> TestFiles.write(logDirectory().resolve(machine + ".log"), machine.remove()));
+                machines, machine -> TestFileUtils.write(logDirectory().resolve(machine + ".log"), machine.remove()));
         // Another thread may have been starting a container concurrently.
         DockerEngine.removeContainers(id);
         underlay.close();

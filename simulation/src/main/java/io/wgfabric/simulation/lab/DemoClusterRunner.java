@@ -7,7 +7,7 @@ import io.wgfabric.simulation.cluster.NodeStartupException;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class DemoClusterRunner {
         FabricCluster fabric = FabricCluster.of(options.managers(), options.peers() + 1)
                 .withEngine(useDocker ? FabricCluster.Engine.DOCKER : FabricCluster.Engine.NETNS)
                 .withJvmOptions(List.of("-XX:TieredStopAtLevel=1"))
-                .withLogDirectory(TestFiles.TEMP_DIRECTORY)
+                .withLogDirectory(TestFileUtils.TEMP_DIRECTORY)
                 .withProgressListener(this::showProgress)
                 .startEmpty();
         running = true;
@@ -69,7 +69,7 @@ final class DemoClusterRunner {
             console.println("Node logs are saved in " + fabric.logDirectory());
             return 1;
         }
-        TestFiles.deleteRecursively(fabric.logDirectory());
+        TestFileUtils.deleteRecursively(fabric.logDirectory());
         return 0;
     }
 
@@ -140,7 +140,7 @@ final class DemoClusterRunner {
             console.mute();
             console.printUnmuted("fabric lab: interrupted, cleaning up");
             fabric.close();
-            TestFiles.deleteRecursively(fabric.logDirectory());
+            TestFileUtils.deleteRecursively(fabric.logDirectory());
             console.printUnmuted("fabric lab: " + cleanupSummary(fabric));
         }
     }

@@ -55,7 +55,7 @@ public final class ClockSkewInjector {
             Matcher matcher = SHM_FILE_PATTERN.matcher(file.getName());
             if (matcher.matches()
                     && ProcessHandle.of(Long.parseLong(matcher.group(1))).isEmpty()) {
-                TestFiles.deleteRecursively(file.toPath());
+                TestFileUtils.deleteRecursively(file.toPath());
             }
         }
     }

@@ -27,7 +27,8 @@ public final class DebianPackageInstaller {
             return;
         }
         String names = String.join(" ", missing);
-        if (!ExternalCommandRunner.isInstalled("apt-get") || !isDebian(TestFiles.read(Path.of("/etc/os-release"), 0))) {
+        if (!ExternalCommandRunner.isInstalled("apt-get")
+                || !isDebian(TestFileUtils.read(Path.of("/etc/os-release"), 0))) {
             throw new TestClusterException("required programs are missing; install these Debian"
                     + " packages or their equivalents and retry: " + names);
         }

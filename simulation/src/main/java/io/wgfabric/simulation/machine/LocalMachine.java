@@ -25,7 +25,8 @@ public class LocalMachine extends TestMachine {
         super(name, network.directory().resolve(name).toString());
         this.network = network;
         this.address = address;
-        disk = TestFiles.createDirectories(network.directory().resolve("disks").resolve(name));
+        disk = TestFileUtils.createDirectories(
+                network.directory().resolve("disks").resolve(name));
     }
 
     @Override
@@ -105,7 +106,7 @@ public class LocalMachine extends TestMachine {
 
     /** Appends a timestamped test event to the machine's log. */
     public final void logEvent(String message) {
-        TestFiles.append(logFile(), "#### " + Instant.now() + " " + message + "\n");
+        TestFileUtils.append(logFile(), "#### " + Instant.now() + " " + message + "\n");
     }
 
     /** Returns the most recently started main process. */
@@ -128,7 +129,7 @@ public class LocalMachine extends TestMachine {
 
     @Override
     public final String output() {
-        return TestFiles.read(logFile(), outputOffset);
+        return TestFileUtils.read(logFile(), outputOffset);
     }
 
     /** Converts a file path on this test machine to a path that this JVM can open. */
@@ -138,7 +139,7 @@ public class LocalMachine extends TestMachine {
 
     @Override
     public String readFile(String file) {
-        return TestFiles.read(Path.of(file), 0);
+        return TestFileUtils.read(Path.of(file), 0);
     }
 
     @Override

@@ -18,13 +18,13 @@ import java.util.function.Supplier;
 public abstract class TestNetwork implements AutoCloseable {
     public static final Path DEFAULT_LOG_DIRECTORY = Path.of("target", "logs");
 
-    private final Path directory = TestFiles.createTempDirectory(TestFiles.TEMP_DIRECTORY, "fabric-lab-");
+    private final Path directory = TestFileUtils.createTempDirectory(TestFileUtils.TEMP_DIRECTORY, "fabric-lab-");
     private final Path logDirectory;
     private final List<Process> processes = new ArrayList<>();
     private boolean closed;
 
     protected TestNetwork(Path logDirectory) {
-        this.logDirectory = TestFiles.createTempDirectory(logDirectory, "fabric-logs-");
+        this.logDirectory = TestFileUtils.createTempDirectory(logDirectory, "fabric-logs-");
     }
 
     /** Returns a network of plain processes, each with its own loopback address in 127.0.0.0/8. */
@@ -101,7 +101,7 @@ public abstract class TestNetwork implements AutoCloseable {
             processes.forEach(Process::destroyForcibly);
             processes.forEach(ExternalCommandRunner::awaitExit);
             removeMachines();
-            TestFiles.deleteRecursively(directory);
+            TestFileUtils.deleteRecursively(directory);
         }
     }
 }

@@ -2,7 +2,7 @@ package io.wgfabric.simulation.netns;
 
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -55,7 +55,7 @@ public final class DiskFaultInjector {
     /** Triggers a file system error, after which the kernel rejects all writes. */
     public static void injectError(NamespaceHost host) {
         String device = host.sh("basename $(losetup -n -O NAME -j $1)", image(host));
-        TestFiles.write(Path.of("/sys/fs/ext4", device, "trigger_fs_error"), "1");
+        TestFileUtils.write(Path.of("/sys/fs/ext4", device, "trigger_fs_error"), "1");
     }
 
     /** Runs e2fsck and makes the disk writable again. The host's processes must be stopped. */

@@ -4,7 +4,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.LocalMachine;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,7 +28,7 @@ public final class NamespaceHost extends LocalMachine {
         namespace = network.id() + "-" + name;
         runDirectory = network.directory().resolve("run").resolve(name);
         // Userspace WireGuard creates this directory at startup and has no option to change its location.
-        TestFiles.createDirectories(socketDirectory());
+        TestFileUtils.createDirectories(socketDirectory());
         NetworkNamespaceManager.add(namespace);
     }
 
@@ -66,7 +66,7 @@ public final class NamespaceHost extends LocalMachine {
 
     @Override
     public String readFile(String file) {
-        return file.startsWith(TestFiles.TEMP_DIRECTORY.toString())
+        return file.startsWith(TestFileUtils.TEMP_DIRECTORY.toString())
                 ? super.readFile(file)
                 : run("cat", file).out();
     }

@@ -7,7 +7,7 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.DebianPackageInstaller;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.machine.TestNetwork;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -116,7 +116,7 @@ public final class NamespaceNetwork extends TestNetwork {
         List<TestNetworkRegistry.AbandonedNetwork> abandoned = TestNetworkRegistry.abandoned();
         for (TestNetworkRegistry.AbandonedNetwork lab : abandoned) {
             NetworkNamespaceManager.remove(namespaces(lab.id()));
-            TestFiles.deleteRecursively(lab.directory());
+            TestFileUtils.deleteRecursively(lab.directory());
             TestNetworkRegistry.remove(lab.id());
         }
         return abandoned.size();

@@ -2,7 +2,7 @@ package io.wgfabric.simulation.netns;
 
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -34,7 +34,8 @@ final class NetworkNamespaceManager {
     /** Creates a network namespace with a private {@code /etc/hosts}. {@code ip netns exec} bind-mounts that file. */
     static void add(String namespace) {
         ExternalCommandRunner.runChecked("ip", "netns", "add", namespace);
-        TestFiles.write(CONFIG_DIRECTORY.resolve(namespace).resolve("hosts"), "127.0.0.1 localhost\n::1 localhost\n");
+        TestFileUtils.write(
+                CONFIG_DIRECTORY.resolve(namespace).resolve("hosts"), "127.0.0.1 localhost\n::1 localhost\n");
     }
 
     static void copyEtcEntry(String namespace, String name) {
@@ -58,7 +59,7 @@ final class NetworkNamespaceManager {
         killProcesses(namespaces);
         for (String namespace : namespaces) {
             ExternalCommandRunner.run("ip", "netns", "del", namespace);
-            TestFiles.deleteRecursively(CONFIG_DIRECTORY.resolve(namespace));
+            TestFileUtils.deleteRecursively(CONFIG_DIRECTORY.resolve(namespace));
         }
         // Succeeds only if the directory is empty.
         var unused = CONFIG_DIRECTORY.toFile().delete();

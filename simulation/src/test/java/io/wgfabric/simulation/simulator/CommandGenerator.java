@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.simulator;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Rejection;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -74,7 +74,7 @@ final class CommandGenerator {
                     case 14 -> endQuarantine(nodes, node);
                     case 15 -> new Command.RevokeToken(recentToken(random), random.nextInt(6) == 0);
                     case 16 -> new InternalCommand.UpdateNode(node.id(), ENDPOINTS, node.services());
-                    case 17 -> new InternalCommand.RecordRefusal("192.0.2.7", Rejection.Reason.NOT_ALLOWED, 1);
+                    case 17 -> new InternalCommand.RecordRefusal("192.0.2.7", CommandRejection.Reason.NOT_ALLOWED, 1);
                     default -> advanceRotation(nodes, node, random);
                 });
     }

@@ -7,7 +7,7 @@ import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.SnapshotStore;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestFileUtils;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 /**
  * Checks that the write-ahead log survives a power failure on a real file system. After each acknowledged write, it
  * copies the underlying block device, mounts the copy and reads it. Requires root with permission to mount. Like
- * {@link FailingSeedFinder}, it is instantiated reflectively.
+ * {@link RandomSeedFailureSearch}, it is instantiated reflectively.
  */
 public final class PowerFailureChecker implements Function<long[], String> {
     private static final long DEVICE_BYTES = 32L << 20;
@@ -63,7 +63,7 @@ public final class PowerFailureChecker implements Function<long[], String> {
             try {
                 return check(directory, directory.resolve("device"));
             } finally {
-                TestFiles.deleteRecursively(directory);
+                TestFileUtils.deleteRecursively(directory);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -36,8 +36,8 @@ class PowerFailureTest {
         "directory changes are never fsynced, channel.force(true);"
     })
     void powerFailureKillsMissingFsyncMutant(String name, String snippet, @TempDir Path directory) throws Exception {
-        String file = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/wal/FileSystemRaftDisk.java";
-        String failure = new SourceMutation(name, file, snippet, "", false, 0)
+        String file = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/wal/LocalRaftFileSystem.java";
+        String failure = new SourceCodeMutant(name, file, snippet, "", false, 0)
                 .run(Path.of("..").toAbsolutePath().normalize(), directory, PowerFailureChecker.class);
         System.getLogger(PowerFailureTest.class.getName()).log(System.Logger.Level.INFO, "{0}: {1}", name, failure);
         assertFalse(failure.isEmpty(), "mutant '" + name + "' survived");

@@ -75,7 +75,7 @@ final class SimulatedCluster {
     SimulatedReplica newReplica(String member) {
         return profile.fullStack()
                 ? new StateMachineReplica(member, workload, raftChecker)
-                : new CommandHashingReplica(member, raftChecker);
+                : new ChecksumStateMachine(member, raftChecker);
     }
 
     long now() {

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.wal.RaftDisk;
+import io.wgfabric.jgroups.wal.RaftFileSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
@@ -17,7 +17,7 @@ import java.util.TreeMap;
  * Linux, a failed force stores nothing but marks the pages clean. As in a journaling file system, only a prefix of the
  * unsynced directory changes (create, rename, delete) survives a power failure, and a failed sync loses none of them.
  */
-final class SimulatedDisk implements RaftDisk {
+final class SimulatedDisk implements RaftFileSystem {
     private static final int PAGE_BYTES = 64;
 
     /** The state of one simulated file. Holds the cached contents, the durable contents and the dirty range. */

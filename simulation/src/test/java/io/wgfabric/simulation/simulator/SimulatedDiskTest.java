@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.jgroups.raft.RaftEntry;
-import io.wgfabric.jgroups.wal.RaftDisk;
+import io.wgfabric.jgroups.wal.RaftFileSystem;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -30,7 +30,7 @@ class SimulatedDiskTest {
         Set<String> patterns = new TreeSet<>();
         for (int seed = 0; seed < 500; seed++) {
             SimulatedDisk freshDisk = new SimulatedDisk("disk", new CrashTrigger(), new SimulationTraceHasher());
-            RaftDisk.File file = freshDisk.create(FILE);
+            RaftFileSystem.File file = freshDisk.create(FILE);
             file.write(ByteBuffer.wrap(new byte[] {1}));
             file.force(true);
             freshDisk.sync();
@@ -51,7 +51,7 @@ class SimulatedDiskTest {
 
     @Test
     void retryAfterFailedForceDoesNotPersistData() throws IOException {
-        RaftDisk.File file = disk.create(FILE);
+        RaftFileSystem.File file = disk.create(FILE);
         disk.sync();
         file.write(ByteBuffer.wrap(new byte[] {1, 2, 3}));
         disk.failAt(1);

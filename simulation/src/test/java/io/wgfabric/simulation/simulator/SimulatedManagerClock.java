@@ -16,7 +16,7 @@ import java.time.temporal.ChronoUnit;
 
 /**
  * The clock of one simulated manager. It combines a possibly skewed wall clock with the other managers' time reports.
- * It must timestamp commands as {@code ReplicatedFabric} does.
+ * It must timestamp commands as {@code FabricStateReplica} does.
  */
 final class SimulatedManagerClock {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");

@@ -10,9 +10,9 @@ import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.stack.FrameSender;
 import io.wgfabric.jgroups.stack.LogApplier;
-import io.wgfabric.jgroups.stack.RaftEffectRunner;
+import io.wgfabric.jgroups.stack.RaftEventQueue;
 import io.wgfabric.jgroups.stack.RaftFrame;
-import io.wgfabric.jgroups.stack.RaftMailbox;
+import io.wgfabric.jgroups.stack.RaftIoExecutor;
 import io.wgfabric.jgroups.stack.RaftProposalTracker;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
@@ -30,15 +30,15 @@ import org.jspecify.annotations.Nullable;
  * One run of a simulated Raft member's process, from start to crash. It wires up the production classes on the
  * simulator's single thread. {@link #step} must be kept consistent with {@code RaftLoop}.
  */
-final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender {
+final class SimulatedProcess implements RaftIoExecutor.Callbacks, FrameSender {
     private static final int MAILBOX_CAPACITY = 256;
 
     private final SimulatedRaftMember member;
     private final SimulatedCluster cluster;
     private final WriteAheadLog wal;
     final RaftCore core;
-    private final RaftEffectRunner runner;
-    private final RaftMailbox mailbox = new RaftMailbox(MAILBOX_CAPACITY);
+    private final RaftIoExecutor runner;
+    private final RaftEventQueue mailbox = new RaftEventQueue(MAILBOX_CAPACITY);
     final RaftProposalTracker requests;
     final LogApplier applier;
     final SimulatedReplica replica;
@@ -88,7 +88,7 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
                 core::isSendingSnapshot,
                 member::nanos,
                 SimulatedProcess::fail);
-        runner = new RaftEffectRunner(wal, cluster.profile.chunkBytes(), this);
+        runner = new RaftIoExecutor(wal, cluster.profile.chunkBytes(), this);
         applier.restore();
         replay();
     }

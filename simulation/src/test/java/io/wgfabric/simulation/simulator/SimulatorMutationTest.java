@@ -21,7 +21,7 @@ class SimulatorMutationTest {
 
     @ParameterizedTest
     @MethodSource("mutants")
-    void simulatorKillsMutant(SourceMutation mutant, @TempDir Path directory) throws Exception {
+    void simulatorKillsMutant(SourceCodeMutant mutant, @TempDir Path directory) throws Exception {
         String failure = mutant.run(Path.of("..").toAbsolutePath().normalize(), directory);
         System.getLogger(SimulatorMutationTest.class.getName())
                 .log(System.Logger.Level.INFO, "{0}: {1}", mutant.name(), failure);
@@ -32,11 +32,11 @@ class SimulatorMutationTest {
                 "seed " + seed + " also fails without the mutation");
     }
 
-    static Stream<SourceMutation> mutants() {
+    static Stream<SourceCodeMutant> mutants() {
         return Stream.of(
                 raftMutant(
                         "vote is not persisted",
-                        STACK + "RaftEffectRunner.java",
+                        STACK + "RaftIoExecutor.java",
                         "            wal.saveHardState(state);\n",
                         "",
                         200),
@@ -167,7 +167,7 @@ class SimulatorMutationTest {
                         "data cached after a failed fsync is synced without being rewritten",
                         WAL + "SegmentedLog.java",
                         "            DurableFiles.replace(disk, file, ByteBuffer.wrap(bytes, 0, end));\n",
-                        "            try (RaftDisk.File left = disk.open(file, end)) { left.force(true); }\n",
+                        "            try (RaftFileSystem.File left = disk.open(file, end)) { left.force(true); }\n",
                         1000),
                 raftMutant(
                         "recovery treats an unsynced write as torn only if part of it is missing",
@@ -208,13 +208,13 @@ class SimulatorMutationTest {
                         60));
     }
 
-    private static SourceMutation raftMutant(
+    private static SourceCodeMutant raftMutant(
             String name, String file, String snippet, String replacement, int maxSeeds) {
-        return new SourceMutation(name, file, snippet, replacement, false, maxSeeds);
+        return new SourceCodeMutant(name, file, snippet, replacement, false, maxSeeds);
     }
 
-    private static SourceMutation fullStackMutant(
+    private static SourceCodeMutant fullStackMutant(
             String name, String file, String snippet, String replacement, int maxSeeds) {
-        return new SourceMutation(name, file, snippet, replacement, true, maxSeeds);
+        return new SourceCodeMutant(name, file, snippet, replacement, true, maxSeeds);
     }
 }

@@ -4,8 +4,8 @@ import static io.wgfabric.simulation.simulator.InvariantViolationException.check
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
@@ -141,7 +141,7 @@ final class StateMachineInvariantChecker {
         if (!(result.outcome() instanceof Outcome.Accepted)) {
             boolean expired = command instanceof InternalCommand.JoinNode join
                     && result.outcome() instanceof Outcome.Rejected rejected
-                    && rejected.rejection().reason() == Rejection.Reason.TOKEN_EXPIRED
+                    && rejected.rejection().reason() == CommandRejection.Reason.TOKEN_EXPIRED
                     && longLivedTokens.contains(join.token());
             check(!expired, "token with a TTL of hours expired within seconds: " + command);
         } else if (command instanceof InternalCommand.CreateToken create

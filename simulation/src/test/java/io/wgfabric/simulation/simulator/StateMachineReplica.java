@@ -5,7 +5,7 @@ import io.wgfabric.core.state.FabricStateMachine;
 import io.wgfabric.core.state.model.FabricState;
 import java.util.function.Supplier;
 
-/** A simulated replica that runs the real state machine and codec in the same way as {@code ReplicatedFabric}. */
+/** A simulated replica that runs the real state machine and codec in the same way as {@code FabricStateReplica}. */
 final class StateMachineReplica implements SimulatedReplica {
     private final String member;
     private final StateMachineWorkload workload;

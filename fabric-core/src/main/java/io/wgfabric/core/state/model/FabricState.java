@@ -12,8 +12,8 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.SealingKeyState;
-import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.api.security.Token;
 import java.time.Instant;
 import java.util.Collection;
@@ -47,7 +47,7 @@ public record FabricState(
             TreePMap<String, Bytes> secrets,
             TreePMap<String, Bytes> publicKeys,
             SealingKeyState sealing,
-            TreePMap<SigningKeyType, SigningKeyGenerations> signing) {}
+            TreePMap<SigningKeyType, SigningKeyVersions> signing) {}
 
     /**
      * The history of nodes removed from the cluster. Removed managers are never readmitted. Recently removed nodes are

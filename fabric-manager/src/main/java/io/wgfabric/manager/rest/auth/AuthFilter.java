@@ -2,9 +2,9 @@ package io.wgfabric.manager.rest.auth;
 
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.rateLimited;
 
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Actor;

@@ -5,7 +5,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.codec.SerializedNode;
+import io.wgfabric.core.codec.NodeJsonFormat;
 import io.wgfabric.core.wire.Page;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -141,7 +141,7 @@ final class JsonSchemaGenerator {
                 throw new IllegalStateException("two records are named " + name + "; schema names must be unique");
             }
             names.put(type, name);
-            components.put(name, recordSchema(type == Node.class ? SerializedNode.class : type, null, strict));
+            components.put(name, recordSchema(type == Node.class ? NodeJsonFormat.class : type, null, strict));
         }
         return reference(name);
     }

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.rest.routing;
 
-import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Operator.AccessLevel;

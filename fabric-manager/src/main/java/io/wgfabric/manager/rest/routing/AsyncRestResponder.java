@@ -3,7 +3,7 @@ package io.wgfabric.manager.rest.routing;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.FabricStateReplica;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -25,9 +25,9 @@ public final class AsyncRestResponder {
         }
     }
 
-    private final ReplicatedFabric fabric;
+    private final FabricStateReplica fabric;
 
-    public AsyncRestResponder(ReplicatedFabric fabric) {
+    public AsyncRestResponder(FabricStateReplica fabric) {
         this.fabric = fabric;
     }
 

@@ -13,9 +13,9 @@ import static io.wgfabric.core.wire.ProblemType.URI_TOO_LONG;
 import static io.wgfabric.manager.http.RestRequest.MAX_HEADER_BYTES;
 
 import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Rejection;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
@@ -96,7 +96,7 @@ public record ProblemDetails(
         return of(status, type.slug(), detail, version);
     }
 
-    static ProblemDetails of(Rejection rejection) {
+    static ProblemDetails of(CommandRejection rejection) {
         return of(status(rejection.reason().category()), rejection.reason(), rejection.message());
     }
 
@@ -158,7 +158,7 @@ public record ProblemDetails(
         return cause;
     }
 
-    private static int status(Rejection.Category category) {
+    private static int status(CommandRejection.Category category) {
         return switch (category) {
             case INVALID -> 400;
             case DENIED -> 403;

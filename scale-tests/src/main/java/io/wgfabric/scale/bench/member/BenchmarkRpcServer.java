@@ -23,7 +23,7 @@ public final class BenchmarkRpcServer {
         CompletionStage<byte[]> append(byte[] command) throws Exception;
 
         /**
-         * Returns a status line that starts with the member's Raft role. {@code WriteProbeOutputParser} parses the
+         * Returns a status line that starts with the member's Raft role. {@code WriteAvailabilityLogParser} parses the
          * line.
          */
         String status();

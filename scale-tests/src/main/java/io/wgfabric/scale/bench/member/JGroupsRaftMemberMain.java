@@ -52,7 +52,7 @@ public final class JGroupsRaftMemberMain {
 
         @Override
         public byte[] apply(byte[] data, int offset, int length, boolean serialize) {
-            return BuiltInRaftMemberMain.CounterReplica.encode(++count);
+            return RaftBenchmarkNodeMain.CounterReplica.encode(++count);
         }
 
         @Override

@@ -1,0 +1,23 @@
+package io.wgfabric.examples;
+
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.core.storage.IdentityStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** A simulated customer machine that joins like {@code fabric peer join} but creates no interface. */
+final class FakeJoiningPeer {
+    private FakeJoiningPeer() {}
+
+    static IdentityStore join(Path directory, String name, String token) throws IOException {
+        NodeStore store = new NodeStore(directory.resolve(name));
+        var options = new JoinClient.JoinOptions(
+                token, Role.PEER, new NodeName(name), null, 51820, 51821, null, null, List.of());
+        JoinClient.join(store, options, line -> {});
+        return store.identityStore();
+    }
+}

@@ -1,0 +1,401 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.TableCellFormatter;
+import io.wgfabric.cli.output.Terminal;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.cli.support.NodeNameCompleter;
+import io.wgfabric.core.storage.AtomicFiles;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.AddDeviceRequest;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceConfig;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceImportRequest;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.GatewayList;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.SetGatewaysRequest;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.NodeInfo.DeviceState;
+import io.wgfabric.manager.client.ManagerResponse;
+import io.wgfabric.manager.devices.QrImage;
+import io.wgfabric.manager.devices.WgQuickServerConfig;
+import io.wgfabric.manager.devices.WireGuardClientConfigWriter;
+import io.wgfabric.manager.devices.WireGuardClientConfigWriter.Platform;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code fabric device}, which manages WireGuard clients that run no agent. */
+@Command(
+        name = "device",
+        description = "Manage devices: phones, laptops and routers that run WireGuard without an agent.",
+        footer = {"  fabric device add phone-1", "  fabric device list"})
+@LazySubcommands({
+    AgentlessDeviceCommand.AddCommand.class,
+    AgentlessDeviceCommand.ListCommand.class,
+    AgentlessDeviceCommand.RemoveCommand.class,
+    AgentlessDeviceCommand.GatewaysCommand.class,
+    AgentlessDeviceCommand.ImportCommand.class
+})
+public final class AgentlessDeviceCommand {
+    @Command(
+            name = "add",
+            description =
+                    "Add a device and print its WireGuard configuration, which holds the only copy of its private key.",
+            footer = {
+                "  fabric device add phone-1 --qr",
+                "  fabric device add laptop-1 --out office.conf --tag staff --ttl 90d",
+                "  fabric device add shop-7 --platform openwrt --route 192.168.7.0/24"
+            })
+    static final class AddCommand extends AbstractApiCommand {
+        @Parameters(paramLabel = "NAME", description = "Device name, e.g. phone-1.")
+        private String name = "";
+
+        @Option(
+                names = "--out",
+                paramLabel = "FILE",
+                description = "Write the configuration to FILE, which must not exist. Default: standard output.")
+        private @Nullable Path outputFile;
+
+        @Option(
+                names = "--qr",
+                description =
+                        "Print the configuration as a QR code. Default: enabled on a terminal, unless --out is set.")
+        private boolean qr;
+
+        @Option(
+                names = "--public-key",
+                paramLabel = "KEY",
+                description = "Public key of a key pair generated on the device. The configuration"
+                        + " then omits the private key. Default: generate a key pair.")
+        private @Nullable String publicKey;
+
+        @Option(
+                names = "--use-exit-node",
+                description = "Send the device's internet traffic through the tunnel too. The nodes that it"
+                        + " connects to (see 'fabric device gateways') must be exit nodes.")
+        private boolean useExitNode;
+
+        @Option(
+                names = "--platform",
+                paramLabel = "NAME",
+                description = "Configuration format: any, networkd or openwrt. Default: any,"
+                        + " for the official apps, wg-quick and NetworkManager.")
+        private Platform platform = Platform.ANY;
+
+        @Option(
+                names = "--tag",
+                paramLabel = "TAG",
+                description = "Tag for use in access policies, e.g. staff. Repeatable.")
+        private List<String> tags = List.of();
+
+        @Option(
+                names = "--route",
+                paramLabel = "CIDR",
+                split = ",",
+                description = "Subnet behind this WireGuard client, e.g. 192.168.7.0/24. Repeatable.")
+        private List<String> routes = List.of();
+
+        @Option(
+                names = "--standby",
+                description = "Make this WireGuard client a failover router for "
+                        + "subnets that another node already routes.")
+        private boolean sameSite;
+
+        @Option(
+                names = "--ttl",
+                paramLabel = "DURATION",
+                converter = TimeFormat.DurationConverter.class,
+                description = "Remove the device after this duration, e.g. 12h or 90d. Default: never.")
+        private @Nullable Duration ttl;
+
+        @Override
+        protected void run() throws IOException {
+            boolean scannable = publicKey == null && platform == Platform.ANY;
+            if (qr && !scannable) {
+                throw new IllegalArgumentException(
+                        "--qr cannot be combined with --public-key or --platform: the QR code "
+                                + "must include the private key and is only for the official WireGuard apps");
+            }
+            List<Path> paths = outputPaths();
+            PrivateKey privateKey = PrivateKey.generate(new SecureRandom());
+            AddDeviceRequest request = new AddDeviceRequest(
+                    new NodeName(name),
+                    publicKey == null ? privateKey.publicKey() : PublicKey.parse(publicKey),
+                    tags,
+                    routes.stream().map(Prefix::parse).toList(),
+                    sameSite,
+                    ttl == null ? null : ttl.toSeconds(),
+                    useExitNode);
+            DeviceConfig config = client.api().addDevice(request).value().config();
+            List<String> contents =
+                    new WireGuardClientConfigWriter(config, publicKey == null ? privateKey : null).render(platform);
+            for (int i = 0; i < paths.size(); i++) {
+                AtomicFiles.write(paths.get(i), contents.get(i).getBytes(StandardCharsets.UTF_8));
+            }
+            String file = outputFile == null ? contents.get(0) : null;
+            boolean showQrCode = qr || (scannable && outputFile == null && Terminal.isStdoutTty());
+            printer.printValue(
+                    new AddResult(config.id(), config.name(), config.addresses(), file),
+                    () -> Objects.toString(file, "") + (showQrCode ? qrCode(contents.get(0)) : ""));
+            printer.note("Device " + name + " has address " + config.addresses().get(0) + " and connects to "
+                    + config.gateways().endpoint() + " over UDP. "
+                    + (outputFile == null
+                            ? "This is the only copy of its configuration."
+                            : "Copy " + paths.stream().map(Path::toString).collect(Collectors.joining(" and "))
+                                    + " to the device."));
+            if (outputFile != null
+                    && platform == Platform.ANY
+                    && !WireGuardClientConfigWriter.isValidFileName(String.valueOf(outputFile.getFileName()))) {
+                printer.note("Some WireGuard clients reject this file name; rename the file to "
+                        + WireGuardClientConfigWriter.tunnelName(config.name()) + ".conf.");
+            }
+        }
+
+        private static String qrCode(String config) {
+            return QrImage.of(config).map(QrImage::text).orElse("# This configuration is too large for a QR code.\n");
+        }
+
+        /**
+         * The result of adding a device. {@code file} is the configuration text, or null if that was written to disk.
+         */
+        record AddResult(
+                NodeId id,
+                NodeName name,
+                List<Address> addresses,
+                @Nullable String file) {}
+
+        /** Returns the configuration files to write. They are checked first, because an unsaved private key is lost. */
+        private List<Path> outputPaths() throws IOException {
+            List<String> extensions = WireGuardClientConfigWriter.extensions(platform);
+            if (outputFile == null) {
+                if (extensions.size() > 1) {
+                    throw new IllegalArgumentException("the configuration for this --platform consists of two files;"
+                            + " name the first with --out, e.g. --out fabric" + extensions.get(0));
+                }
+                return List.of();
+            }
+            String stem = outputFile.toString().replaceFirst("\\.[a-z]+$", "");
+            List<Path> paths = extensions.size() == 1
+                    ? List.of(outputFile)
+                    : extensions.stream()
+                            .map(extension -> Path.of(stem + extension))
+                            .toList();
+            for (Path path : paths) {
+                if (Files.exists(path)
+                        || !Files.isWritable(path.toAbsolutePath().resolveSibling("."))) {
+                    throw new IOException(path + " already exists or is not writable; choose another --out");
+                }
+            }
+            return paths;
+        }
+    }
+
+    @Command(
+            name = "list",
+            aliases = "ls",
+            description =
+                    "List devices (agentless WireGuard clients). Use 'fabric node' to tag, rename or quarantine them.",
+            footer = "  fabric device list")
+    static final class ListCommand extends AbstractApiCommand {
+        @Override
+        protected void run() throws IOException {
+            printer.print(client.api().listDevices(), ListCommand::table);
+        }
+
+        private static String table(List<NodeInfo> devices) {
+            Instant now = Instant.now();
+            TextTable table = new TextTable(
+                    "NAME", "STATUS", "ADDRESS", "GATEWAY", "HANDSHAKE", "RECEIVED/SENT", "ENDPOINT", "EXPIRES");
+            for (NodeInfo node : TableCellFormatter.sortedByName(devices, NodeInfo::name)) {
+                DeviceState state = Objects.requireNonNull(node.device());
+                table.row(
+                        node.name(),
+                        NodeCommand.colorStatus(node.standing().status()),
+                        node.addresses().get(0),
+                        TableCellFormatter.text(state.gateway()),
+                        TimeFormat.formatRelative(node.lastSeen(), now),
+                        NodeCommand.formatTraffic(node),
+                        TableCellFormatter.text(state.endpoint()),
+                        TimeFormat.formatRelative(state.expires(), now));
+            }
+            return table.toString();
+        }
+    }
+
+    @Command(
+            name = "remove",
+            aliases = "rm",
+            description = "Permanently remove an agentless WireGuard client and revoke the join token that it used.",
+            footer = "  fabric device remove phone-1")
+    static final class RemoveCommand extends AbstractApiCommand {
+        @Parameters(paramLabel = "DEVICE", description = "Name or ID of the agentless device to remove.")
+        private String device = "";
+
+        @Option(names = "--keep-token", description = "Do not revoke the device's join token.")
+        private boolean keepToken;
+
+        @Mixin
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+        @Override
+        protected void run() throws IOException {
+            if (client.api().getNode(device).value().device() == null) {
+                throw new IllegalArgumentException(
+                        device + " is a peer or manager, not an agentless device; use 'fabric node remove'");
+            }
+            confirmation.require("Permanently remove device " + device + "?");
+            printer.print(
+                    client.api().removeNode(device, null, keepToken).json(),
+                    () -> "Removed device " + device + "; its configuration no longer works.\n");
+        }
+    }
+
+    @Command(
+            name = "gateways",
+            description = "Show or set the gateways: the nodes that devices without an agent connect"
+                    + " to. Initially the managers are the gateways.",
+            footer = {"  fabric device gateways", "  fabric device gateways gw-1 gw-2 --host vpn.example.org"})
+    static final class GatewaysCommand extends AbstractApiCommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                arity = "0..*",
+                description =
+                        "Nodes that agentless WireGuard clients connect to, or 'none'. Replaces the current gateways.")
+        private @Nullable List<String> nodes;
+
+        @Option(
+                names = "--host",
+                paramLabel = "HOST",
+                description = "Gateway hostname or IP address for new device configurations, e.g. vpn.example.org.")
+        private @Nullable String host;
+
+        @Option(
+                names = "--port",
+                paramLabel = "PORT",
+                description = "UDP port on which the gateways accept WireGuard clients, initially 51822."
+                        + " Changing it breaks existing device configurations.")
+        private @Nullable Integer port;
+
+        @Option(
+                names = "--new-key",
+                description = "Replace the WireGuard key of the nodes that agentless devices connect to,"
+                        + " e.g. after a compromise. Every device must then be given the new public key.")
+        private boolean newKey;
+
+        @Mixin
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+        @Override
+        protected void run() throws IOException {
+            if (newKey) {
+                confirmation.require("Replace the gateway key? Every agentless device is disconnected"
+                        + " until you put the new public key in its configuration.");
+            }
+            ManagerResponse<GatewayList> gateways = nodes == null && host == null && port == null && !newKey
+                    ? client.api().getGateways()
+                    : client.api()
+                            .setGateways(new SetGatewaysRequest(
+                                    nodes == null ? null : NodeCommand.noneToEmpty(nodes), host, port, newKey));
+            printer.print(gateways, AgentlessDeviceCommand::formatGateways);
+        }
+    }
+
+    private static String formatGateways(GatewayList gateways) {
+        GatewaySettings shared = gateways.shared();
+        return shared == null
+                ? "No gateway nodes yet. When you add the first device"
+                        + " (WireGuard client), the managers become its gateways.\n"
+                : "Gateways     " + TableCellFormatter.join(gateways.nodes()) + "\nEndpoint     " + shared.endpoint()
+                        + "\nPublic key   " + shared.key() + "\nDNS server   "
+                        + shared.addresses().get(0) + "\n";
+    }
+
+    @Command(
+            name = "import",
+            description = "Migrate an existing WireGuard server into the cluster. Its clients are "
+                    + "added as agentless devices and keep their configuration files.",
+            footer = "  fabric device import /etc/wireguard/wg0.conf --gateway gw-1")
+    static final class ImportCommand extends AbstractApiCommand {
+        private static final int MAX_BYTES = 4 << 20;
+
+        private static final int BATCH_SIZE = 150;
+
+        @Parameters(
+                paramLabel = "FILE",
+                description = "wg-quick or wg-easy configuration file of the WireGuard server to import.")
+        private Path file = Path.of("");
+
+        @Option(
+                names = "--gateway",
+                paramLabel = "NODE",
+                description = "Node that replaces the old WireGuard server. Repeatable. Default: the "
+                        + "current gateways (the nodes that agentless devices connect to).")
+        private @Nullable List<String> nodes;
+
+        @Option(
+                names = "--host",
+                paramLabel = "HOST",
+                description = "Hostname or IP address to use as the Endpoint in WireGuard "
+                        + "client configurations created after the import.")
+        private @Nullable String host;
+
+        @Option(
+                names = "--allow-no-exit-node",
+                description = "Import even if the gateways are not exit nodes. Devices that reached"
+                        + " the internet through the old WireGuard server lose that access.")
+        private boolean noExit;
+
+        @Override
+        protected void run() throws IOException {
+            if (!Files.isRegularFile(file) || Files.size(file) > MAX_BYTES) {
+                throw new IOException(file + " must be a regular file of at most 4 MiB");
+            }
+            WgQuickServerConfig server =
+                    WgQuickServerConfig.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+            int count = server.peers().size();
+            ManagerResponse<GatewayList> response = importBatch(server, 0);
+            for (int imported = BATCH_SIZE; imported < count; imported += BATCH_SIZE) {
+                printer.note("Imported " + imported + " of " + count
+                        + " peers. If the import fails, rerun the command to resume.");
+                importBatch(server, imported);
+            }
+            String summary = "Imported " + count
+                    + " WireGuard clients as devices. Stop the old WireGuard server and forward its UDP port "
+                    + server.port() + " to one of the gateway nodes above.\n";
+            printer.print(response, gateways -> formatGateways(gateways) + summary);
+        }
+
+        private ManagerResponse<GatewayList> importBatch(WgQuickServerConfig server, int offset) throws IOException {
+            int end = Math.min(offset + BATCH_SIZE, server.peers().size());
+            DeviceImportRequest request = new DeviceImportRequest(
+                    new SetGatewaysRequest(nodes, host, server.port(), null),
+                    server.privateKey(),
+                    server.pools(),
+                    server.addresses(),
+                    server.masquerades() && !noExit,
+                    server.peers().subList(offset, end));
+            return client.api().importDevices(request);
+        }
+    }
+}

@@ -1,0 +1,139 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.cli.admin.ClusterConfig.DnsConfig;
+import io.wgfabric.cli.admin.ClusterConfig.MeshConfig;
+import io.wgfabric.cli.admin.ClusterConfig.NodeConfig;
+import io.wgfabric.cli.admin.ClusterConfig.TokenConfig;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.core.wire.ApiResponses.DnsNameInfo;
+import io.wgfabric.core.wire.ApiResponses.DnsResponse;
+import io.wgfabric.core.wire.ApiResponses.MeshResponse;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.TokenInfo;
+import io.wgfabric.manager.client.FabricClient;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/** The current configuration of a running cluster. It is fetched once, for comparison with a {@link ClusterConfig}. */
+final class CurrentClusterConfig {
+    final List<Prefix> pools;
+    final SortedMap<String, SortedSet<Address>> reservations = new TreeMap<>();
+    final MeshConfig mesh;
+
+    final SortedMap<String, NodeInfo> nodes = new TreeMap<>();
+
+    final DnsConfig dns;
+
+    /** The currently valid join tokens by ID, newest first. */
+    final Map<String, TokenConfig> tokens = new LinkedHashMap<>();
+
+    final SortedMap<String, String> operators = new TreeMap<>();
+
+    // Kept as received, so that an export omits no unknown field.
+    final JsonNode policy;
+    final JsonNode signIn;
+
+    CurrentClusterConfig(FabricClient client) {
+        pools = client.listPools().value().stream().map(PoolUsage::pool).toList();
+        for (AddressInfo row : client.listAddresses().value()) {
+            NodeName name = row.reservedFor();
+            if (name != null && !name.equals(GatewaySettings.RESERVED_NAME)) {
+                reservations
+                        .computeIfAbsent(name.text(), key -> new TreeSet<>())
+                        .add(row.address());
+            }
+        }
+        MeshResponse settings = client.getMesh().value();
+        mesh = new MeshConfig(settings.topology(), duration(settings.rotateEverySeconds()), settings.presharedKeys());
+        client.listNodes().value().forEach(node -> nodes.put(node.name().text(), node));
+        dns = dnsConfig(client.getDns().value());
+        client.listTokens().value().stream()
+                .filter(token -> token.state().equals("valid"))
+                .sorted(Comparator.comparing(TokenInfo::expires).reversed())
+                .forEach(token -> tokens.put(token.id().text(), tokenConfig(token)));
+        client.listOperators().value().forEach(operator -> operators.put(operator.name(), operator.access()));
+        policy = client.getPolicy().json().optional("policy").orElse(ClusterConfig.NONE);
+        signIn = client.getIdentityProvider().json().optional("provider").orElse(ClusterConfig.NONE);
+    }
+
+    ClusterConfig export() {
+        SortedMap<String, NodeConfig> customized = new TreeMap<>();
+        nodes.forEach((name, node) -> customized.put(name, nodeConfig(node)));
+        customized.values().removeIf(NodeConfig.DEFAULT::equals);
+        List<TokenConfig> sorted = tokens.values().stream()
+                .sorted(Comparator.comparing(TokenConfig::toString))
+                .toList();
+        return new ClusterConfig(pools, reservations, mesh, customized, dns, sorted, operators, policy, signIn);
+    }
+
+    private NodeConfig nodeConfig(NodeInfo node) {
+        boolean hub = node.forwarding().hub();
+        SortedSet<Prefix> routes = approvedRoutes(node);
+        boolean sameSite = routes.stream()
+                .filter(route -> route.length() > 0)
+                .anyMatch(route -> nodes.values().stream()
+                        .filter(other -> !other.equals(node))
+                        .flatMap(other -> approvedRoutes(other).stream())
+                        .anyMatch(other -> other.length() > 0 && other.overlaps(route)));
+        return new NodeConfig(node.joining().tags(), hub == isManager(node) ? null : hub, routes, sameSite);
+    }
+
+    static boolean isManager(NodeInfo node) {
+        return node.role().equals(Role.MGMT.text());
+    }
+
+    static SortedSet<Prefix> approvedRoutes(NodeInfo node) {
+        return new TreeSet<>(Objects.requireNonNullElse(node.forwarding().routes(), List.<Prefix>of()));
+    }
+
+    static List<Prefix> advertisedRoutes(NodeInfo node) {
+        return Objects.requireNonNullElse(node.forwarding().offeredRoutes(), List.of());
+    }
+
+    private static DnsConfig dnsConfig(DnsResponse response) {
+        SortedMap<String, SortedSet<String>> records = new TreeMap<>();
+        for (DnsNameInfo name : response.names()) {
+            if (!name.node()) {
+                records.computeIfAbsent(name.name().text(), key -> new TreeSet<>())
+                        .add(name.target());
+            }
+        }
+        SortedMap<String, List<Endpoint>> upstreams = new TreeMap<>();
+        response.upstreams().forEach(upstream -> upstreams.put(upstream.domain(), upstream.servers()));
+        return new DnsConfig(response.domain(), records, upstreams);
+    }
+
+    private static TokenConfig tokenConfig(TokenInfo token) {
+        return new TokenConfig(
+                token.role(),
+                token.uses(),
+                duration(Duration.between(token.notBefore(), token.expires()).toSeconds()),
+                token.tags(),
+                token.address(),
+                token.needsApproval(),
+                token.ephemeral(),
+                duration(token.graceSeconds()));
+    }
+
+    private static @Nullable String duration(@Nullable Long seconds) {
+        return seconds == null ? null : TimeFormat.formatExact(seconds);
+    }
+}

@@ -1,0 +1,385 @@
+package io.wgfabric.core;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.AgentlessDeviceSpec;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.codec.JsonRecordCodec;
+import io.wgfabric.core.crypto.JoinTokenCodec;
+import io.wgfabric.core.crypto.SecretCipher;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.manager.RejectedRequestAggregator;
+import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.replica.FabricStateReplica;
+import io.wgfabric.core.state.AgentlessDeviceHandler;
+import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.AddDeviceRequest;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceConfig;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceImportRequest;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceJoinRequest;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceKey;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.GatewayKeys;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.GatewayList;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.ImportedPeer;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.SetGatewaysRequest;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.bouncycastle.math.ec.rfc7748.X25519;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Registers agentless WireGuard clients (devices). It also configures the gateway nodes that they connect to, and
+ * delivers keys to those gateways. Rejected requests fail with {@link CommandRejectedException}. Thread-safe.
+ */
+public final class AgentlessDeviceService {
+    private final FabricStateReplica fabric;
+    private final ClusterKeyring keyring;
+    private final RejectedRequestAggregator rejections;
+    private final NodePresenceTracker presence;
+    private final Function<FabricView, Bytes> sealingKey;
+
+    public AgentlessDeviceService(
+            FabricStateReplica fabric,
+            ClusterKeyring keyring,
+            RejectedRequestAggregator rejections,
+            NodePresenceTracker presence,
+            Function<FabricView, Bytes> sealingKey) {
+        this.fabric = fabric;
+        this.keyring = keyring;
+        this.rejections = rejections;
+        this.presence = presence;
+        this.sealingKey = sealingKey;
+    }
+
+    /**
+     * Adds an agentless WireGuard client (device) for an authenticated API caller. A retry with the same request ID and
+     * key returns the same device.
+     */
+    public CompletionStage<DeviceConfig> add(Actor actor, RequestId request, AddDeviceRequest spec, PublicKey key) {
+        return ensureGateways(Boolean.TRUE.equals(spec.exit()))
+                .thenCompose(view -> admit(view, actor, request, null, spec, key));
+    }
+
+    /**
+     * Adds a plain WireGuard client to the cluster using a join token. Rejections are counted rather than written to
+     * the Raft log, because any client can cause them.
+     */
+    public CompletionStage<DeviceConfig> join(
+            DeviceJoinRequest join, RequestId request, PublicKey key, String remoteAddress) {
+        JoinTokenCodec.Verification verification = keyring.tokens().verify(join.token());
+        if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
+            rejections.record("join", invalid.rejection().reason(), remoteAddress);
+            return CompletableFuture.failedStage(new CommandRejectedException(invalid.rejection()));
+        }
+        TokenId token =
+                ((JoinTokenCodec.Verification.Valid) verification).token().id();
+        Actor actor = new Actor(Actor.Kind.TOKEN, token.text(), remoteAddress);
+        return fabric.freshView().thenCompose(view -> admit(view, actor, request, token, join.device(), key));
+    }
+
+    /**
+     * Configures the managers as the default gateways for agentless clients. Does nothing if gateways have been
+     * configured before.
+     *
+     * @param exit whether to require that they are exit nodes
+     */
+    public CompletionStage<FabricView> ensureGateways(boolean exit) {
+        return fabric.freshView().thenCompose(view -> {
+            if (gatewaySettings(view) != null) {
+                return CompletableFuture.completedStage(view);
+            }
+            InternalCommand.SetGateways initial =
+                    setGatewaysCommand(view, new SetGatewaysRequest(null, null, null, null));
+            requireExitNodes(
+                    exit,
+                    initial.nodes().stream()
+                            .flatMap(id -> view.node(id).stream())
+                            .toList());
+            return fabric.submit(Actor.system("devices"), new RequestId("gateways:" + UUID.randomUUID()), initial)
+                    .thenApply(outcome -> {
+                        // Another manager may have configured the gateways concurrently.
+                        if (gatewaySettings(fabric.view()) == null) {
+                            outcome.orThrow();
+                        }
+                        return fabric.view();
+                    });
+        });
+    }
+
+    private CompletionStage<DeviceConfig> admit(
+            FabricView view,
+            Actor actor,
+            RequestId request,
+            @Nullable TokenId token,
+            AddDeviceRequest spec,
+            PublicKey key) {
+        NodeId id = DeterministicIdGenerator.node(keyring.cluster(), actor.id(), request);
+        boolean exit = Boolean.TRUE.equals(spec.exit());
+        if (view.node(id).isPresent()) {
+            return CompletableFuture.completedStage(config(view, id, key, exit));
+        }
+        boolean usesPsk = view.cluster().orElseThrow().presharedKeys().on();
+        Bytes presharedKey = usesPsk ? Bytes.of(SecretCipher.generateKey()) : null;
+        AgentlessDeviceSpec device = new AgentlessDeviceSpec(
+                id,
+                spec.name(),
+                key,
+                List.of(),
+                new TreeSet<>(Objects.requireNonNullElse(spec.tags(), List.<String>of())),
+                Objects.requireNonNullElse(spec.routes(), List.of()),
+                Boolean.TRUE.equals(spec.sameSite()),
+                spec.ttlSeconds() == null ? null : Duration.ofSeconds(spec.ttlSeconds()),
+                seal(view, AgentlessDeviceHandler.pskSecretName(id), presharedKey));
+        int generation = view.sealingKeyState().generation();
+        Command command = new InternalCommand.AddDevice(token, device, generation);
+        // Keep the client's request ID out of the audit log: a retry with it returns the PSK.
+        RequestId derivedRequestId = new RequestId("device:" + id);
+        return fabric.dryRun(actor, derivedRequestId, command)
+                .thenCompose(dryRun -> {
+                    if (token != null && dryRun instanceof Outcome.Rejected rejected) {
+                        rejections.record("join", rejected.rejection().reason(), actor.from());
+                        throw new CommandRejectedException(rejected.rejection());
+                    }
+                    requireExitNodes(exit, gateways(view));
+                    return fabric.submitOnce(actor, derivedRequestId, latest -> command);
+                })
+                .thenApply(Outcome::orThrow)
+                .thenApply(accepted -> config(fabric.view(), id, key, exit));
+    }
+
+    private static void requireExitNodes(boolean exit, List<Node> gateways) {
+        for (Node node : gateways) {
+            if (exit && node.routing().approved().stream().noneMatch(subnet -> subnet.length() == 0)) {
+                throw invalid("gateway " + node.name() + " is not an exit node;"
+                        + " run 'fabric peer advertise-routes 0.0.0.0/0,::/0' on it and approve the routes");
+            }
+        }
+    }
+
+    private DeviceConfig config(FabricView view, NodeId id, PublicKey key, boolean exit) {
+        Node device = view.node(id)
+                .orElseThrow(() -> invalid("this device was removed from the cluster before its configuration"
+                        + " could be created; add the device again"));
+        if (!device.keys().main().equals(key)) {
+            throw FabricStateReplica.requestIdReused();
+        }
+        Cluster cluster = view.cluster().orElseThrow();
+        List<Prefix> allowedIps = exit
+                ? List.of(Prefix.parse("0.0.0.0/0"), Prefix.parse("::/0"))
+                : Prefix.outermost(Stream.concat(cluster.pools().stream(), remoteSubnets(view, device))
+                        .toList());
+        return new DeviceConfig(
+                id,
+                device.name(),
+                device.addresses(),
+                cluster.dns().domain(),
+                Objects.requireNonNull(cluster.gateways()),
+                unseal(view, AgentlessDeviceHandler.pskSecretName(id)),
+                allowedIps);
+    }
+
+    /**
+     * Returns the subnets that a WireGuard client should route through its tunnel. Its own subnets are excluded, as are
+     * those that contain a gateway's endpoint, which would cause a routing loop.
+     */
+    private static Stream<Prefix> remoteSubnets(FabricView view, Node device) {
+        List<Prefix> excluded = new ArrayList<>(device.routing().approved());
+        gateways(view)
+                .forEach(gateway ->
+                        gateway.endpoints().addresses().forEach(address -> excluded.add(address.toPrefix())));
+        return view.routers().stream()
+                .flatMap(router -> router.routing().approved().stream())
+                .filter(subnet -> subnet.length() > 0 && excluded.stream().noneMatch(subnet::overlaps));
+    }
+
+    /**
+     * Sets the gateway nodes for agentless WireGuard clients (devices). A retry with the same request ID makes no
+     * second key.
+     */
+    public CompletionStage<GatewayList> setGateways(Actor actor, RequestId request, SetGatewaysRequest spec) {
+        return updateGateways(actor, request, spec, view -> setGatewaysCommand(view, spec));
+    }
+
+    /**
+     * Imports the peers of an existing WireGuard server as agentless clients. Skips peers that are already imported.
+     */
+    public CompletionStage<GatewayList> importServer(Actor actor, RequestId request, DeviceImportRequest server) {
+        return updateGateways(actor, request, server, view -> {
+            List<Node> nodes = selectGateways(view, server.gateways());
+            requireExitNodes(server.exit(), nodes);
+            GatewaySettings settings =
+                    mergeSettings(view, server.gateways(), nodes, publicKey(server.privateKey()), server.addresses());
+            GatewaySettings current = gatewaySettings(view);
+            boolean reimport = current != null && current.key().equals(settings.key());
+            Set<PublicKey> existingKeys = view.nodes().stream()
+                    .filter(node -> reimport && node.isDevice())
+                    .map(node -> node.keys().main())
+                    .collect(Collectors.toSet());
+            List<Prefix> pools = view.cluster().orElseThrow().pools();
+            return new InternalCommand.SetGateways(
+                    settings,
+                    nodes.stream().map(Node::id).toList(),
+                    view.sealingKeyState().generation(),
+                    seal(view, AgentlessDeviceHandler.GATEWAY_KEY_NAME, server.privateKey()),
+                    server.pools().stream()
+                            .filter(pool -> pools.stream().noneMatch(existing -> existing.contains(pool)))
+                            .toList(),
+                    server.peers().stream()
+                            .filter(peer -> !existingKeys.contains(peer.publicKey()))
+                            .map(peer -> toDevice(view, request, peer))
+                            .toList());
+        });
+    }
+
+    private AgentlessDeviceSpec toDevice(FabricView view, RequestId request, ImportedPeer peer) {
+        NodeId id = DeterministicIdGenerator.node(
+                keyring.cluster(), peer.publicKey().toString(), request);
+        Bytes psk = seal(view, AgentlessDeviceHandler.pskSecretName(id), peer.presharedKey());
+        return new AgentlessDeviceSpec(
+                id, peer.name(), peer.publicKey(), peer.addresses(), new TreeSet<>(), peer.routes(), false, null, psk);
+    }
+
+    private CompletionStage<GatewayList> updateGateways(
+            Actor actor, RequestId request, Record spec, Function<FabricView, Command> command) {
+        // Sealing is randomized, so a retry is identified by the request body rather than by the command.
+        Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), JsonRecordCodec.write(spec));
+        return fabric.submitOnce(actor, new RequestId("gateways:" + hash.hex()), view -> {
+                    try {
+                        return command.apply(view);
+                    } catch (IllegalArgumentException e) {
+                        throw invalid(String.valueOf(e.getMessage()));
+                    }
+                })
+                .thenApply(Outcome::orThrow)
+                .thenApply(accepted -> list(fabric.view()));
+    }
+
+    private InternalCommand.SetGateways setGatewaysCommand(FabricView view, SetGatewaysRequest spec) {
+        GatewaySettings current = gatewaySettings(view);
+        List<Node> nodes = selectGateways(view, spec);
+        Bytes generatedKey = Bytes.of(SecretCipher.generateKey());
+        PublicKey retainedKey = current == null || Boolean.TRUE.equals(spec.newKey()) ? null : current.key();
+        PublicKey key = retainedKey == null ? publicKey(generatedKey) : retainedKey;
+        return new InternalCommand.SetGateways(
+                mergeSettings(view, spec, nodes, key, List.of()),
+                nodes.stream().map(Node::id).toList(),
+                view.sealingKeyState().generation(),
+                retainedKey == null ? seal(view, AgentlessDeviceHandler.GATEWAY_KEY_NAME, generatedKey) : null,
+                List.of(),
+                List.of());
+    }
+
+    private List<Node> selectGateways(FabricView view, SetGatewaysRequest spec) {
+        List<String> names = spec.nodes();
+        if (names != null) {
+            return names.stream()
+                    .map(name -> (NodeId.isValid(name) ? view.node(new NodeId(name)) : view.node(new NodeName(name)))
+                            .orElseThrow(() -> invalid("gateway node not found; see 'fabric node list'")))
+                    .toList();
+        }
+        return gatewaySettings(view) != null
+                ? gateways(view)
+                : view.managers().stream()
+                        .filter(node -> node.isActive() && node.isHub() && presence.hasTunnel(node.id()))
+                        .sorted(Comparator.comparing(Node::joined))
+                        .toList();
+    }
+
+    private static GatewaySettings mergeSettings(
+            FabricView view, SetGatewaysRequest spec, List<Node> nodes, PublicKey key, List<Address> addresses) {
+        GatewaySettings current = gatewaySettings(view);
+        String host = Optional.ofNullable(spec.host())
+                .or(() -> Optional.ofNullable(current).map(GatewaySettings::host))
+                .or(() -> nodes.stream()
+                        .flatMap(node -> node.endpoints().addresses().stream())
+                        .findFirst()
+                        .map(Address::toString))
+                .orElseThrow(() -> invalid("no gateway accepts devices (agentless WireGuard clients);"
+                        + " make a hub node a gateway with 'fabric device gateways NODE'"));
+        int currentPort = current == null ? GatewaySettings.DEFAULT_PORT : current.port();
+        return new GatewaySettings(key, host, Objects.requireNonNullElse(spec.port(), currentPort), addresses);
+    }
+
+    public static GatewayList list(FabricView view) {
+        return new GatewayList(gateways(view).stream().map(Node::name).sorted().toList(), gatewaySettings(view));
+    }
+
+    /**
+     * Returns the WireGuard keys that a gateway node needs. These are its private key and the PSKs of the agentless
+     * clients. Empty if the node is not a gateway.
+     *
+     * @throws io.wgfabric.core.crypto.CryptoException if this manager cannot currently unseal the cluster's secrets
+     */
+    public Optional<GatewayKeys> keysFor(NodeId gateway) {
+        FabricView view = fabric.view();
+        return view.node(gateway)
+                .filter(node -> node.isActive() && node.isGateway())
+                .map(node -> new GatewayKeys(
+                        Objects.requireNonNull(unseal(view, AgentlessDeviceHandler.GATEWAY_KEY_NAME)),
+                        Objects.requireNonNull(gatewaySettings(view)).port(),
+                        view.nodes().stream()
+                                .filter(Node::isDevice)
+                                .map(device -> new DeviceKey(
+                                        device.id(), unseal(view, AgentlessDeviceHandler.pskSecretName(device.id()))))
+                                .toList()));
+    }
+
+    private static List<Node> gateways(FabricView view) {
+        return view.routers().stream().filter(Node::isGateway).toList();
+    }
+
+    private static @Nullable GatewaySettings gatewaySettings(FabricView view) {
+        return view.cluster().map(Cluster::gateways).orElse(null);
+    }
+
+    private static PublicKey publicKey(Bytes privateKey) {
+        byte[] point = new byte[PublicKey.BYTES];
+        X25519.generatePublicKey(privateKey.toArray(), 0, point, 0);
+        return PublicKey.of(point);
+    }
+
+    private @Nullable Bytes seal(FabricView view, String name, @Nullable Bytes secret) {
+        return secret == null ? null : sealer(view).seal(name, secret.toArray());
+    }
+
+    private @Nullable Bytes unseal(FabricView view, String name) {
+        return view.sealedSecret(name)
+                .map(ciphertext -> Bytes.of(sealer(view).unseal(name, ciphertext)))
+                .orElse(null);
+    }
+
+    private SecretCipher sealer(FabricView view) {
+        return new SecretCipher(sealingKey.apply(view).toArray());
+    }
+
+    private static CommandRejectedException invalid(String message) {
+        return new CommandRejectedException(new CommandRejection(CommandRejection.Reason.INVALID, message));
+    }
+}

@@ -1,0 +1,445 @@
+package io.wgfabric.core.replica;
+
+import io.wgfabric.api.AuditLogCursor;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.EventBatch;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Authorizer;
+import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.log.ReplicatedLog;
+import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.ReplicatedStateMachine;
+import io.wgfabric.core.presence.ClusterClock;
+import io.wgfabric.core.presence.MonotonicClock;
+import io.wgfabric.core.state.CommandRegistry;
+import io.wgfabric.core.state.FabricStateMachine;
+import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.state.model.CommandEnvelope;
+import io.wgfabric.core.state.model.FabricState;
+import io.wgfabric.core.state.model.IdempotencyTable;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link Fabric} backed by a {@link ReplicatedLog}. It encodes commands, applies committed entries to an immutable
+ * {@link FabricState} and notifies watchers. Thread-safe.
+ */
+public final class FabricStateReplica implements Fabric {
+    /** The timeout for commands and linearizable reads. A command that times out may still take effect. */
+    public static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Logger LOGGER = System.getLogger(FabricStateReplica.class.getName());
+
+    private final ReplicatedLog log;
+    private final ClusterClock clock;
+    private final int supportedLevel;
+    private final List<Consumer<FabricView>> watchers = new CopyOnWriteArrayList<>();
+    private final ScheduledExecutorService notifier;
+    private final ThreadPoolExecutor workers;
+    private final BatchingExecutor batchingExecutor;
+
+    /** The pending {@link #changesAfter} calls. */
+    private final Set<Runnable> changeWaiters = ConcurrentHashMap.newKeySet();
+
+    private final AtomicBoolean notifying = new AtomicBoolean();
+    /**
+     * The number of stored items at which the cluster state counts as large. Items are nodes, tokens and command
+     * results. Replicas of a large state are compared only every 1,000 revisions.
+     */
+    private static final int LARGE_STATE_THRESHOLD = 5_000;
+
+    private static final int CHECKPOINT_INTERVAL = 1_000;
+
+    /** The capacity of the worker queue. When it is full, callers run their own tasks, which provides backpressure. */
+    private static final int MAX_QUEUED_TASKS = 10_000;
+
+    private volatile FabricState state = FabricState.empty();
+    private volatile @Nullable FabricState checkpoint;
+    private volatile @Nullable Throwable haltCause;
+    private volatile @Nullable Authorizer authorizer;
+    private volatile boolean closed;
+    private volatile BiConsumer<String, byte[]> datagramListener = (sender, datagram) -> {};
+
+    private FabricStateReplica(ReplicatedLog log, InstantSource clock, int supportedLevel) {
+        this.log = log;
+        this.clock = new ClusterClock(clock, new MonotonicClock(clock), log);
+        this.supportedLevel = supportedLevel;
+        notifier = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-watch"));
+        int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
+        workers = new ThreadPoolExecutor(
+                threads,
+                threads,
+                1,
+                TimeUnit.MINUTES,
+                new LinkedBlockingQueue<>(MAX_QUEUED_TASKS),
+                task -> daemon(task, "fabric-work"),
+                (task, pool) -> task.run());
+        workers.allowCoreThreadTimeOut(true);
+        batchingExecutor = new BatchingExecutor(workers);
+    }
+
+    private static Thread daemon(Runnable task, String name) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /** Starts the log and returns once its stored entries are applied. Closing the fabric closes the log. */
+    public static FabricStateReplica open(ReplicatedLog log, InstantSource clock) {
+        return open(log, clock, FeatureLevels.LATEST);
+    }
+
+    /**
+     * Opens the replicated state while emulating an older release. Only commands up to feature level {@code
+     * supportedLevel} are supported.
+     *
+     * @throws io.wgfabric.core.log.ReplicatedLogException if the stored state has a higher level; the message explains
+     *     the fix
+     */
+    public static FabricStateReplica open(ReplicatedLog log, InstantSource clock, int supportedLevel) {
+        FabricStateReplica fabric = new FabricStateReplica(log, clock, supportedLevel);
+        log.onBroadcast(fabric::dispatchDatagram);
+        log.start(fabric.new StateApplier());
+        var unused = fabric.notifier.scheduleWithFixedDelay(
+                fabric::broadcastTime, 0, ClusterClock.BROADCAST_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        return fabric;
+    }
+
+    public ClusterClock clock() {
+        return clock;
+    }
+
+    /** Returns the timestamp that a command submitted now would get. It is never before the previous command's time. */
+    public Instant time() {
+        Instant stateTime = state.time();
+        return clock.clusterTime().filter(stateTime::isBefore).orElse(stateTime);
+    }
+
+    /** Sets the listener for broadcasts from other managers. It must not block. Clock readings are filtered out. */
+    public void onDatagram(BiConsumer<String, byte[]> listener) {
+        datagramListener = listener;
+    }
+
+    private void dispatchDatagram(String sender, byte[] datagram) {
+        if (!clock.receive(sender, datagram)) {
+            datagramListener.accept(sender, datagram);
+        }
+    }
+
+    private void broadcastTime() {
+        try {
+            clock.broadcastTime();
+        } catch (RuntimeException e) {
+            LOGGER.log(Level.DEBUG, "Failed to send this manager's clock time to the other managers; retrying", e);
+        }
+    }
+
+    public ReplicatedLog log() {
+        return log;
+    }
+
+    public @Nullable Throwable haltCause() {
+        return haltCause;
+    }
+
+    @Override
+    public CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command) {
+        return submit(actor, request, command, Runnable::run);
+    }
+
+    /**
+     * Submits a command that may be written to the Raft log together with other commands. The call is asynchronous.
+     * Commands passed to {@link #submit} later may overtake it.
+     */
+    public CompletionStage<Outcome> submitBatched(Actor actor, RequestId request, Command command) {
+        return submit(actor, request, command, batchingExecutor);
+    }
+
+    private CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command, Executor appendExecutor) {
+        Authorizer currentAuthorizer = authorizer;
+        Authorizer.AuthorizationRequest attempt =
+                currentAuthorizer == null ? null : CommandRegistry.authorizationRequest(view(), actor, command);
+        if (currentAuthorizer == null || attempt == null) {
+            return propose(actor, request, command, appendExecutor);
+        }
+        return CompletableFuture.completedFuture(attempt)
+                .thenCompose(currentAuthorizer::allow)
+                .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(failure -> {
+                    LOGGER.log(
+                            Level.WARNING,
+                            "Command not applied: the embedding application's "
+                                    + "authorization callback failed or timed out",
+                            failure);
+                    throw notApplied("application authorizer failed or timed out", failure);
+                })
+                .thenCompose(allowed -> allowed ? propose(actor, request, command, appendExecutor) : denied());
+    }
+
+    private CompletionStage<Outcome> denied() {
+        CommandRejection rejection = new CommandRejection(Reason.NOT_ALLOWED, "denied by the application's authorizer");
+        return CompletableFuture.completedFuture(new Outcome.Rejected(state.revision(), rejection));
+    }
+
+    private static ReplicatedLogException notApplied(String message, Throwable cause) {
+        return new ReplicatedLogException(ReplicatedLogException.Outcome.NOT_APPLIED, message, cause);
+    }
+
+    /** Sets the authorizer that this process consults before it proposes a command. */
+    public void setAuthorizer(Authorizer newAuthorizer) {
+        authorizer = newAuthorizer;
+    }
+
+    /**
+     * Returns the executor for cryptography and encoding. It keeps that work off the callers' threads and the Raft
+     * log's threads. Tasks must not block.
+     */
+    public Executor workers() {
+        return workers;
+    }
+
+    private CompletionStage<Outcome> propose(Actor actor, RequestId request, Command command, Executor appendExecutor) {
+        byte[] bytes;
+        try {
+            bytes = encode(actor, request, command);
+            // Dry-run the command: one that throws would halt every replica once committed.
+            var unused = OfflineStateLoader.applyCommand(state, bytes);
+        } catch (RuntimeException e) {
+            return CompletableFuture.failedFuture(notApplied("cannot evaluate the command: " + e.getMessage(), e));
+        }
+        return CompletableFuture.completedFuture(bytes)
+                .thenComposeAsync(entry -> log.append(entry, TIMEOUT), appendExecutor)
+                .thenApply(StateCodec::decodeOutcome);
+    }
+
+    private byte[] encode(Actor actor, RequestId request, Command command) {
+        boolean useClusterTime = hasFeatureLevel(FeatureLevels.CLUSTER_TIME);
+        Instant time = useClusterTime ? clock.clusterTime().orElse(CommandEnvelope.UNKNOWN_TIME) : clock.instant();
+        Instant uptime = useClusterTime ? clock.uptime() : null;
+        String manager = hasFeatureLevel(FeatureLevels.PRIVILEGE_SEPARATION)
+                ? log.status().self()
+                : null;
+        return StateCodec.encode(
+                new CommandEnvelope(time.truncatedTo(ChronoUnit.MILLIS), actor, request, command, uptime, manager));
+    }
+
+    /**
+     * Returns the cluster state to hash for the replica consistency check. Managers compare the digests to detect
+     * diverged replicas. The result is the latest state or, if the state is large, the latest at a revision that is a
+     * multiple of {@value #CHECKPOINT_INTERVAL}. All managers choose the same way.
+     *
+     * @return empty if the state is large and has not reached such a revision since this manager started
+     */
+    public Optional<FabricView> digestView() {
+        FabricState current = state;
+        int size = current.nodes().size()
+                + current.tokens().size()
+                + current.requests().outcomes().size();
+        return Optional.ofNullable(size < LARGE_STATE_THRESHOLD ? current : checkpoint)
+                .map(ReplicatedStateView::new);
+    }
+
+    private boolean hasFeatureLevel(int level) {
+        Cluster cluster = state.cluster();
+        return cluster != null && cluster.level() >= level;
+    }
+
+    /** Evaluates a command against the up-to-date state without appending it to the log. */
+    public CompletionStage<Outcome> dryRun(Actor actor, RequestId request, Command command) {
+        return log.barrier(TIMEOUT)
+                .thenApply(ignored -> OfflineStateLoader.applyCommand(state, encode(actor, request, command))
+                        .outcome());
+    }
+
+    /**
+     * Submits a command at most once per request ID. The command is built from the latest state. Use this for commands
+     * with random data, which differ on every attempt. A retry returns the original outcome, so the caller must check
+     * its events to confirm that it came from the same kind of command.
+     */
+    public CompletionStage<Outcome> submitOnce(
+            Actor actor, RequestId request, Function<FabricView, Command> commandFactory) {
+        return findOutcome(actor, request)
+                .thenCompose(previous -> previous.isPresent()
+                        ? CompletableFuture.completedFuture(previous.get())
+                        : submit(actor, request, commandFactory.apply(view()))
+                                .thenCompose(outcome -> isReused(outcome)
+                                        // A concurrent request with the same ID committed first.
+                                        ? findOutcome(actor, request).thenApply(original -> original.orElse(outcome))
+                                        : CompletableFuture.completedFuture(outcome)));
+    }
+
+    /** Returns the exception for a reused request ID. The ID's first use was for a different kind of request. */
+    public static CommandRejectedException requestIdReused() {
+        return new CommandRejectedException(new CommandRejection(
+                Reason.REQUEST_ID_REUSED, "request ID was already used for a different request; use a new one"));
+    }
+
+    private static boolean isReused(Outcome outcome) {
+        return outcome instanceof Outcome.Rejected rejected
+                && rejected.rejection().reason() == Reason.REQUEST_ID_REUSED;
+    }
+
+    private CompletionStage<Optional<Outcome>> findOutcome(Actor actor, RequestId request) {
+        IdempotencyTable.RequestKey key = new IdempotencyTable.RequestKey(actor.kind(), actor.id(), request);
+        return log.barrier(TIMEOUT)
+                .thenApply(ignored ->
+                        Optional.ofNullable(state.requests().find(key)).map(IdempotencyTable.StoredOutcome::outcome));
+    }
+
+    @Override
+    public FabricView view() {
+        return new ReplicatedStateView(state);
+    }
+
+    @Override
+    public CompletionStage<FabricView> freshView() {
+        return log.barrier(TIMEOUT).thenApply(ignored -> view());
+    }
+
+    /** Returns the complete cluster state after a quorum has confirmed that it is current. Used for backups. */
+    public CompletionStage<FabricState> freshState() {
+        return log.barrier(TIMEOUT).thenApply(ignored -> state);
+    }
+
+    @Override
+    public CompletableFuture<EventBatch> changesAfter(AuditLogCursor cursor) {
+        CompletableFuture<EventBatch> changes = new CompletableFuture<>();
+        Runnable poll = () -> {
+            ChangeFeed.after(state, cursor).ifPresent(changes::complete);
+            if (closed) {
+                changes.completeExceptionally(new UnavailableException("fabric is closed", false, null));
+            }
+        };
+        changeWaiters.add(poll);
+        var unused = changes.whenComplete((ignored, failure) -> changeWaiters.remove(poll));
+        workers.execute(poll);
+        return changes;
+    }
+
+    @Override
+    public Subscription watch(Consumer<FabricView> listener) {
+        watchers.add(listener);
+        return () -> watchers.remove(listener);
+    }
+
+    @Override
+    public void close() {
+        log.close();
+        notifier.shutdownNow();
+        closed = true;
+        changeWaiters.forEach(workers::execute);
+        workers.shutdown();
+    }
+
+    /** Notifies watchers of a change. Notifications run one at a time and deliver the latest state. */
+    private void notifyWatchers() {
+        if (!(watchers.isEmpty() && changeWaiters.isEmpty())
+                && notifying.compareAndSet(false, true)
+                && !notifier.isShutdown()) {
+            notifier.execute(() -> {
+                notifying.set(false);
+                changeWaiters.forEach(workers::execute);
+                FabricView view = view();
+                for (Consumer<FabricView> watcher : watchers) {
+                    try {
+                        watcher.accept(view);
+                    } catch (RuntimeException e) {
+                        String message = "A listener for cluster state changes threw an exception;"
+                                + " the other listeners are still notified";
+                        LOGGER.log(Level.WARNING, message, e);
+                    }
+                }
+            });
+        }
+    }
+
+    /** Applies committed log entries to the cluster state. Called by one thread at a time. */
+    private final class StateApplier implements ReplicatedStateMachine {
+        @Override
+        public byte[] apply(long index, byte[] command) {
+            FabricStateMachine.ApplyResult result = OfflineStateLoader.applyCommand(state, command);
+            install(result.state());
+            return StateCodec.encode(result.outcome());
+        }
+
+        /**
+         * Validates a command that another manager proposes. Also records the proposer's authenticated identity. A
+         * compromised manager can thus neither impersonate another in the audit log nor halt all replicas.
+         */
+        @Override
+        public byte[] onProposal(String member, byte[] command) {
+            CommandEnvelope envelope = StateCodec.decodeEnvelope(command);
+            return !hasFeatureLevel(FeatureLevels.PRIVILEGE_SEPARATION) || member.equals(envelope.manager())
+                    ? command
+                    : StateCodec.encode(envelope.proposedBy(member));
+        }
+
+        @Override
+        public Supplier<byte[]> snapshot() {
+            FabricState current = state;
+            return () -> StateCodec.encode(current);
+        }
+
+        @Override
+        public void restore(byte[] snapshot) {
+            install(StateCodec.decodeState(snapshot));
+        }
+
+        /**
+         * Replaces this replica's cluster state. Halts if it needs newer software, before an unknown command can
+         * arrive.
+         */
+        private void install(FabricState newState) {
+            Cluster cluster = newState.cluster();
+            if (cluster != null && cluster.level() > supportedLevel) {
+                throw new IllegalStateException("this manager's software is too old: the cluster is at feature level "
+                        + cluster.level() + ", but this manager supports only up to " + supportedLevel
+                        + "; install a newer version");
+            }
+            clock.advanceUptime(newState.uptime());
+            if (newState.revision().number() % CHECKPOINT_INTERVAL == 0) {
+                checkpoint = newState;
+            }
+            state = newState;
+            notifyWatchers();
+        }
+
+        @Override
+        public void onHalt(Throwable cause) {
+            haltCause = cause;
+            LOGGER.log(Level.ERROR, "Replica halted: " + cause.getMessage(), cause);
+        }
+    }
+}

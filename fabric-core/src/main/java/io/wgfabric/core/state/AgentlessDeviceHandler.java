@@ -1,0 +1,306 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TemplatedMessage;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.AgentlessDeviceSpec;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.node.NodeRouting;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Token;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands for agentless WireGuard clients (devices) and the gateway nodes that serve them. */
+public final class AgentlessDeviceHandler {
+    /** The name of the secret that holds the gateways' shared private key. */
+    public static final String GATEWAY_KEY_NAME = "gateway-key";
+
+    private static final String SUBJECT = "gateways";
+    private static final int MAX_SEALED_BYTES = 128;
+
+    private AgentlessDeviceHandler() {}
+
+    /** Returns the name of the cluster secret that holds a device's pre-shared key. */
+    public static String pskSecretName(NodeId device) {
+        return "device-key-" + device;
+    }
+
+    static CommandHandlerResult setGateways(StateTransaction tx, InternalCommand.SetGateways command) {
+        TemplatedMessage error = validate(tx, command);
+        if (error != null) {
+            return rejected(SUBJECT, Reason.INVALID, error);
+        }
+        for (Prefix pool : command.pools()) {
+            CommandHandlerResult result = AddressAllocationHandler.addPool(tx, new Command.AddPool(pool));
+            if (result.isRejected()) {
+                return result;
+            }
+        }
+        CommandHandlerResult rejection = storeSecret(tx, GATEWAY_KEY_NAME, command.secret(), command.sealing());
+        rejection = rejection == null ? applyGatewaySettings(tx, command.shared()) : rejection;
+        if (rejection != null) {
+            return rejection;
+        }
+        for (Node node : tx.nodes().values()) {
+            boolean isGateway = command.nodes().contains(node.id());
+            if (isGateway || node.id().equals(node.routing().gateway())) {
+                tx.updateNode(node.withRouting(node.routing().withGateway(isGateway ? node.id() : null)));
+            }
+        }
+        for (AgentlessDeviceSpec device : command.devices()) {
+            CommandHandlerResult result = add(tx, new InternalCommand.AddDevice(null, device, command.sealing()));
+            if (result.isRejected()) {
+                return result;
+            }
+        }
+        GatewaySettings shared = command.shared();
+        String imported =
+                command.devices().isEmpty() ? "" : ", " + command.devices().size() + " devices imported";
+        return accepted(SUBJECT, "%s at %s, key %s%s", command.nodes(), shared.endpoint(), shared.key(), imported);
+    }
+
+    private static @Nullable GatewaySettings gatewaySettings(StateTransaction tx) {
+        return tx.cluster == null ? null : tx.cluster.gateways();
+    }
+
+    private static @Nullable TemplatedMessage validate(StateTransaction tx, InternalCommand.SetGateways command) {
+        if (command.nodes().size() > Limits.MAX_GATEWAYS) {
+            return TemplatedMessage.of("a cluster can have at most %s gateways", Limits.MAX_GATEWAYS);
+        }
+        GatewaySettings current = gatewaySettings(tx);
+        if (current == null || !current.key().equals(command.shared().key())) {
+            // The system actor may only create the first key, so that two racing managers cannot replace each other's
+            // key.
+            if (command.secret() == null || (current != null && tx.actor.kind() == Actor.Kind.SYSTEM)) {
+                return TemplatedMessage.of(
+                        "another request changed the WireGuard key of the gateway nodes; retry this request");
+            }
+            if (!command.devices().isEmpty() && countDevices(tx) > 0) {
+                return TemplatedMessage.of("cannot import this WireGuard server: its key would replace the gateway"
+                        + " key that existing devices (WireGuard clients) use; remove those devices"
+                        + " first, or add each new client with 'fabric device add'");
+            }
+        }
+        int port = command.shared().port();
+        for (NodeId id : command.nodes()) {
+            Node node = tx.nodes().get(id);
+            if (node == null || !node.isHub()) {
+                return TemplatedMessage.of(
+                        "a gateway for WireGuard clients must also be a hub (a node that"
+                                + " relays traffic); run 'fabric node hub %s' first",
+                        node == null ? id : node.name());
+            }
+            if (node.endpoints().mainPort() == port || node.endpoints().sparePort() == port) {
+                return TemplatedMessage.of(
+                        "node %s cannot be a gateway for WireGuard clients on port %s, which it uses for tunnels"
+                                + " to other nodes; choose another gateway port,"
+                                + " or a node with a different --wireguard-port",
+                        node.name(), port);
+            }
+        }
+        return null;
+    }
+
+    private static long countDevices(StateTransaction tx) {
+        return tx.nodes().values().stream().filter(Node::isDevice).count();
+    }
+
+    /** Stores an encrypted secret, if one is given. Returns a rejection if it could not be decrypted later. */
+    private static @Nullable CommandHandlerResult storeSecret(
+            StateTransaction tx, String name, @Nullable Bytes secret, int sealingGeneration) {
+        if (secret == null) {
+            return null;
+        }
+        if (sealingGeneration != tx.sealing.generation()) {
+            return rejected(
+                    name,
+                    Reason.SEALING_OUTDATED,
+                    "the key that encrypts the cluster's secrets was just rotated; retry the request");
+        }
+        if (secret.length() == 0 || secret.length() > MAX_SEALED_BYTES) {
+            return rejected(
+                    name,
+                    Reason.INVALID,
+                    "an encrypted gateway key or pre-shared key must be 1 to %s bytes long",
+                    MAX_SEALED_BYTES);
+        }
+        tx.secrets = tx.secrets.plus(name, secret);
+        return null;
+    }
+
+    /**
+     * Stores the settings of the gateways that serve agentless clients. Also reserves the gateways' overlay addresses.
+     * Returns a rejection if an address is unavailable.
+     */
+    private static @Nullable CommandHandlerResult applyGatewaySettings(StateTransaction tx, GatewaySettings requested) {
+        GatewaySettings current = gatewaySettings(tx);
+        List<Address> currentAddresses = current == null ? List.of() : current.addresses();
+        List<Address> addresses = requested.addresses().isEmpty() ? currentAddresses : requested.addresses();
+        if (addresses.isEmpty()) {
+            Address unused = tx.addresses.nextUnused(tx.addresses.hasPool(true));
+            if (unused == null) {
+                String message = "no address is free for the gateways; add a pool with 'fabric ipam add-pool CIDR'";
+                return rejected(SUBJECT, Reason.POOL_EXHAUSTED, message);
+            }
+            addresses = List.of(unused);
+        }
+        currentAddresses.forEach(address -> tx.addresses = tx.addresses.unreserve(address));
+        for (Address address : addresses) {
+            CommandHandlerResult result = AddressAllocationHandler.reserve(
+                    tx, new Command.ReserveAddress(address, GatewaySettings.RESERVED_NAME));
+            if (result.isRejected()) {
+                return result;
+            }
+        }
+        tx.cluster = Objects.requireNonNull(tx.cluster)
+                .withGateways(new GatewaySettings(requested.key(), requested.host(), requested.port(), addresses));
+        return null;
+    }
+
+    static CommandHandlerResult add(StateTransaction tx, InternalCommand.AddDevice command) {
+        AgentlessDeviceSpec device = command.device();
+        NodeId id = device.id();
+        NodePublicKeys keys = new NodePublicKeys(device.key(), device.key());
+        Token token = command.token() == null ? null : tx.tokens.get(command.token());
+        List<Address> addresses = new ArrayList<>(device.addresses());
+        CommandHandlerResult rejection = Stream.<Supplier<@Nullable CommandHandlerResult>>of(
+                        () -> validateToken(tx, command),
+                        () -> validate(tx, device),
+                        () -> JoinHandler.validate(tx, id, device.name(), keys),
+                        () -> storeSecret(tx, pskSecretName(id), device.presharedKey(), command.sealing()),
+                        () -> addresses.isEmpty()
+                                ? JoinHandler.allocateAddresses(tx, id, device.name(), token, addresses)
+                                : lease(tx, device))
+                .map(Supplier::get)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+        if (rejection != null) {
+            return rejection;
+        }
+        JoinHandler.consumeToken(tx, token, id);
+        tx.addNode(new Node(
+                id,
+                device.name(),
+                token == null ? device.tags() : token.tags(),
+                new Node.Enrollment(
+                        Role.DEVICE, List.copyOf(addresses), command.token(), tx.time, false, null, device.ttl()),
+                JoinHandler.initialStatus(tx, token),
+                new Node.KeyState(keys, null, null),
+                new Node.Connectivity(NodeEndpoints.NONE, null, NodeRouting.NONE.withGateway(initialGateway(tx)))));
+        TemplatedMessage detail = TemplatedMessage.of(
+                "name %s, addresses %s%s", device.name(), addresses, token == null ? "" : ", token " + token.id());
+        if (device.routes().isEmpty()) {
+            return accepted(id, detail);
+        }
+        CommandHandlerResult routeResult =
+                SubnetRoutingHandler.approve(tx, new Command.ApproveRoutes(id, device.routes(), device.sameSite()));
+        return routeResult.isRejected() ? routeResult : accepted(id, "%s, routes %s", detail, device.routes());
+    }
+
+    private static @Nullable CommandHandlerResult validateToken(
+            StateTransaction tx, InternalCommand.AddDevice command) {
+        TokenId token = command.token();
+        AgentlessDeviceSpec device = command.device();
+        boolean usesDefaults = device.routes().isEmpty() && device.addresses().isEmpty();
+        if (tx.actor.kind() == Actor.Kind.TOKEN
+                && !(usesDefaults && token != null && token.text().equals(tx.actor.id()))) {
+            String message = "a join token does not allow choosing routes or addresses for a device"
+                    + " (WireGuard client); omit them, or ask an operator to add the device";
+            return rejected(device.id(), Reason.NOT_ALLOWED, message);
+        }
+        return token == null ? null : TokenHandler.validate(tx, token, Role.DEVICE);
+    }
+
+    private static @Nullable CommandHandlerResult validate(StateTransaction tx, AgentlessDeviceSpec device) {
+        GatewaySettings settings = gatewaySettings(tx);
+        if (settings == null || initialGateway(tx) == null) {
+            String message = "the cluster has no gateway node for WireGuard clients to"
+                    + " connect to; set one with 'fabric device gateways NODE'";
+            return rejected(device.id(), Reason.INVALID, message);
+        }
+        if (settings.key().equals(device.key())) {
+            String message = "this public key is already used by the gateway nodes; specify the"
+                    + " public key of the WireGuard client that you are adding";
+            return rejected(device.id(), Reason.KEY_TAKEN, message);
+        }
+        if (countDevices(tx) >= Limits.MAX_DEVICES) {
+            String template = "the cluster has reached its limit of %s devices";
+            return rejected(device.id(), Reason.LIMIT_REACHED, template, Limits.MAX_DEVICES);
+        }
+        Duration ttl = device.ttl();
+        TemplatedMessage error = ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(Limits.MAX_DEVICE_TTL) > 0)
+                ? TemplatedMessage.of(
+                        "a device's lifetime must be between 1 second and %s days", Limits.MAX_DEVICE_TTL.toDays())
+                : TokenHandler.validate(device.tags());
+        return error == null ? null : rejected(device.id(), Reason.INVALID, error);
+    }
+
+    /**
+     * Assigns a new device the IP addresses listed in its spec. Returns a rejection if one is unavailable, otherwise
+     * null.
+     */
+    private static @Nullable CommandHandlerResult lease(StateTransaction tx, AgentlessDeviceSpec device) {
+        for (Address address : device.addresses()) {
+            TemplatedMessage error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
+            if (error != null) {
+                return rejected(device.id(), Reason.ADDRESS_TAKEN, "%s: %s", device.name(), error);
+            }
+            tx.addresses = tx.addresses.lease(address, device.id());
+        }
+        return null;
+    }
+
+    /**
+     * Returns the gateway node that a new agentless client will most likely connect to.
+     * This is the node whose address is in the gateway settings, or else the oldest gateway.
+     */
+    private static @Nullable NodeId initialGateway(StateTransaction tx) {
+        String host = Objects.requireNonNull(gatewaySettings(tx)).host();
+        return tx.nodes().values().stream()
+                .filter(node -> node.isActive() && node.isGateway())
+                .min(Comparator.comparing((Node node) -> node.endpoints().addresses().stream()
+                                .map(Address::toString)
+                                .noneMatch(host::equals))
+                        .thenComparing(Node::joined))
+                .map(Node::id)
+                .orElse(null);
+    }
+
+    static CommandHandlerResult move(StateTransaction tx, InternalCommand.MoveDevices command) {
+        Node gateway = tx.nodes().get(command.gateway());
+        if (gateway == null || !gateway.isActive() || !gateway.isGateway()) {
+            return rejected(
+                    command.gateway(),
+                    Reason.NODE_WRONG_STATE,
+                    "cannot move agentless devices to this node: it is not an active gateway");
+        }
+        for (NodeId id : command.devices()) {
+            Node device = tx.nodes().get(id);
+            if (device != null && device.isDevice()) {
+                tx.updateNode(device.withRouting(device.routing().withGateway(gateway.id())));
+            }
+        }
+        return accepted(gateway.id(), "took over %s devices", command.devices().size());
+    }
+}

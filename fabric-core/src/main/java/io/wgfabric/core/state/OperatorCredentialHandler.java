@@ -1,0 +1,75 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Command.CreateOperator;
+import io.wgfabric.api.Command.RevokeOperator;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.Operator.AccessLevel;
+
+/** Handles the commands for operators (API credentials) and the identity provider. One admin must always remain. */
+final class OperatorCredentialHandler {
+    private OperatorCredentialHandler() {}
+
+    static CommandHandlerResult create(StateTransaction tx, CreateOperator command) {
+        Operator operator = command.operator();
+        if (!operator.name().chars().allMatch(c -> c > ' ' && c < 0x7f)) {
+            String template = "an operator name must be 1 to %s printable characters without spaces";
+            return rejected(operator.id(), Reason.INVALID, template, Limits.MAX_TAG_LENGTH);
+        }
+        if (tx.operators.containsKey(operator.id())) {
+            String message = "this operator ID already exists; generate a new credential";
+            return rejected(operator.id(), Reason.OPERATOR_EXISTS, message);
+        }
+        if (tx.operators.values().stream().anyMatch(other -> other.name().equals(operator.name()))) {
+            String template = "operator %s already exists; choose another name, or revoke that operator first";
+            return rejected(operator.id(), Reason.OPERATOR_EXISTS, template, operator.name());
+        }
+        if (tx.operators.size() >= Limits.MAX_OPERATORS) {
+            String template = "the cluster has reached its limit of %s operators; revoke one first";
+            return rejected(operator.id(), Reason.LIMIT_REACHED, template, Limits.MAX_OPERATORS);
+        }
+        tx.operators = tx.operators.plus(operator.id(), operator);
+        tx.events.add(new Event.OperatorCreated(operator.id()));
+        return acceptedFor(operator);
+    }
+
+    static CommandHandlerResult setProvider(StateTransaction tx, Command.SetIdentityProvider command) {
+        IdentityProvider provider = command.provider();
+        tx.cluster = tx.requireCluster().withProvider(provider);
+        tx.events.add(new Event.IdentityProviderSet());
+        return provider == null
+                ? accepted("sign-in", "no provider")
+                : accepted("sign-in", "%s, roles %s", provider.issuer(), provider.roles());
+    }
+
+    static CommandHandlerResult revoke(StateTransaction tx, RevokeOperator command) {
+        Operator operator = tx.operators.get(command.operator());
+        if (operator == null) {
+            String template = "operator %s not found; see 'fabric operator list'";
+            return rejected(command.operator(), Reason.OPERATOR_UNKNOWN, template, command.operator());
+        }
+        long admins = tx.operators.values().stream()
+                .filter(other -> other.access() == AccessLevel.ADMIN)
+                .count();
+        if (operator.access() == AccessLevel.ADMIN && admins == 1) {
+            String template =
+                    "%s is the last admin; create another one first: fabric operator create NAME --role admin";
+            return rejected(operator.id(), Reason.LAST_ADMIN, template, operator.name());
+        }
+        tx.operators = tx.operators.minus(operator.id());
+        tx.events.add(new Event.OperatorRevoked(operator.id()));
+        return acceptedFor(operator);
+    }
+
+    private static CommandHandlerResult acceptedFor(Operator operator) {
+        String role = operator.access().text();
+        return accepted(operator.id(), "name %s, role %s", operator.name(), role);
+    }
+}

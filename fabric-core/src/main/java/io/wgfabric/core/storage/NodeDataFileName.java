@@ -1,0 +1,37 @@
+package io.wgfabric.core.storage;
+
+import java.nio.file.Path;
+
+/**
+ * The files in a {@link NodeDataDirectory}, in the order in which they are deleted. Those that mark the node as joined or
+ * joining come first, because without them the others are ignored.
+ */
+public enum NodeDataFileName {
+    IDENTITY("node.json"),
+    COMMAND_SOCKET("command.sock"),
+    PENDING_JOIN("joining.json"),
+    WIREGUARD_KEYS("wireguard.json"),
+    PRESHARED_KEYS("preshared.json"),
+    GATEWAY_KEYS("gateway.json"),
+    NETMAP("netmap.jws"),
+    LATEST_VERSION("seen.json"),
+    TLS_KEY("tls.key"),
+    TLS_PUBLIC_KEY("tls.pub"),
+    TLS_CERTIFICATE("tls.crt"),
+    TRUST_BUNDLE("authorities.json"),
+    EXIT_NODE("exit.json"),
+    FORWARDING("forwarding.json"),
+    ADVERTISED_ROUTES("offered.json"),
+    DNS("names.json"),
+    QUARANTINE("outside.json");
+
+    private final String fileName;
+
+    NodeDataFileName(String fileName) {
+        this.fileName = fileName;
+    }
+
+    public Path in(Path directory) {
+        return directory.resolve(fileName);
+    }
+}

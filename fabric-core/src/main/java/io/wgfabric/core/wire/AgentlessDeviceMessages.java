@@ -1,0 +1,198 @@
+package io.wgfabric.core.wire;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.GatewaySettings;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** API messages for devices (WireGuard clients that run no agent). Their {@code toString} methods omit secrets. */
+public final class AgentlessDeviceMessages {
+    private AgentlessDeviceMessages() {}
+
+    /**
+     * A request to add an agentless WireGuard client (device), such as a phone. Only the name is required.
+     *
+     * @param publicKey if absent, the manager generates a key pair and stores only the public key
+     * @param routes the subnets behind the device
+     * @param sameSite whether other nodes may route to the same subnets
+     * @param ttlSeconds the time after which the device is removed
+     * @param exit whether the device routes all traffic through the gateways, which must then be exit nodes
+     */
+    public record AddDeviceRequest(
+            NodeName name,
+            @Nullable PublicKey publicKey,
+            @Nullable List<String> tags,
+            @Nullable List<Prefix> routes,
+            @Nullable Boolean sameSite,
+            @Nullable Long ttlSeconds,
+            @Nullable Boolean exit) {
+        public AddDeviceRequest {
+            Objects.requireNonNull(name);
+            tags = tags == null ? null : List.copyOf(tags);
+            routes = routes == null ? null : List.copyOf(routes);
+        }
+    }
+
+    /** A request to add a device using a join token with the role {@code device}. The token determines the tags. */
+    public record DeviceJoinRequest(String token, AddDeviceRequest device) {
+        public DeviceJoinRequest {
+            Objects.requireNonNull(token);
+            Objects.requireNonNull(device);
+        }
+
+        @Override
+        public String toString() {
+            return "DeviceJoinRequest[" + device.name() + "]";
+        }
+    }
+
+    /** A device's WireGuard configuration, without its private key. */
+    public record DeviceConfig(
+            NodeId id,
+            NodeName name,
+            List<Address> addresses,
+            String domain,
+            GatewaySettings gateways,
+            @Nullable Bytes presharedKey,
+            List<Prefix> allowedIps) {
+        @Override
+        public String toString() {
+            return "DeviceConfig[" + name + "]";
+        }
+    }
+
+    /**
+     * The response to adding a device.
+     *
+     * @param file the configuration file for the official WireGuard apps; includes the private key if the manager
+     *     generated it
+     * @param qr the file as an SVG QR code; absent if the file has no private key or is too long to scan
+     * @param pending whether the device awaits approval
+     */
+    public record AddDeviceResponse(
+            DeviceConfig config,
+            String fileName,
+            String file,
+            @Nullable String qr,
+            boolean pending) {
+        @Override
+        public String toString() {
+            return "AddDeviceResponse[" + config.name() + "]";
+        }
+    }
+
+    /**
+     * A request to configure the gateways for agentless WireGuard clients. Omitted fields are unchanged; initially the
+     * managers are the gateways.
+     *
+     * @param nodes the names or IDs of the gateway nodes
+     * @param newKey true to generate a new gateway key, which invalidates every device's configuration
+     */
+    public record SetGatewaysRequest(
+            @Nullable List<String> nodes,
+            @Nullable String host,
+            @Nullable Integer port,
+            @Nullable Boolean newKey) {
+        public SetGatewaysRequest {
+            nodes = nodes == null ? null : List.copyOf(nodes);
+        }
+    }
+
+    /**
+     * The list of gateway nodes for agentless WireGuard clients. {@code shared} holds the settings common to all
+     * gateways, or null if never configured.
+     */
+    public record GatewayList(
+            List<NodeName> nodes, @Nullable GatewaySettings shared) {}
+
+    /**
+     * A request to import an existing WireGuard server. The cluster's gateway nodes then replace that server.
+     *
+     * @param pools the subnets of the server's interface
+     * @param addresses the server's own addresses in those subnets
+     * @param exit whether its peers reach the internet through it
+     */
+    public record DeviceImportRequest(
+            SetGatewaysRequest gateways,
+            Bytes privateKey,
+            List<Prefix> pools,
+            List<Address> addresses,
+            boolean exit,
+            List<ImportedPeer> peers) {
+        public DeviceImportRequest {
+            Objects.requireNonNull(gateways);
+            requireKey(privateKey);
+            pools = List.copyOf(pools);
+            addresses = List.copyOf(addresses);
+            peers = List.copyOf(peers);
+            if (peers.isEmpty()) {
+                throw new IllegalArgumentException(
+                        "the WireGuard configuration to import must contain at least one peer");
+            }
+        }
+
+        @Override
+        public String toString() {
+            return "DeviceImportRequest[" + peers.size() + " peers]";
+        }
+    }
+
+    /** A peer of an imported WireGuard server, with its subnet routes. */
+    public record ImportedPeer(
+            NodeName name,
+            PublicKey publicKey,
+            @Nullable Bytes presharedKey,
+            List<Address> addresses,
+            List<Prefix> routes) {
+        public ImportedPeer {
+            Objects.requireNonNull(name);
+            Objects.requireNonNull(publicKey);
+            if (presharedKey != null) {
+                requireKey(presharedKey);
+            }
+            addresses = List.copyOf(addresses);
+            routes = List.copyOf(routes);
+        }
+
+        @Override
+        public String toString() {
+            return "ImportedPeer[" + name + "]";
+        }
+    }
+
+    /**
+     * The keys and port that a gateway uses for agentless WireGuard clients (devices). The list also includes devices
+     * without a PSK.
+     */
+    public record GatewayKeys(Bytes privateKey, int port, List<DeviceKey> devices) {
+        public GatewayKeys {
+            requireKey(privateKey);
+            devices = List.copyOf(devices);
+        }
+
+        @Override
+        public String toString() {
+            return "GatewayKeys";
+        }
+    }
+
+    /** The WireGuard pre-shared key (PSK) of one device, if it has one. */
+    public record DeviceKey(NodeId device, @Nullable Bytes presharedKey) {
+        @Override
+        public String toString() {
+            return "DeviceKey[" + device + "]";
+        }
+    }
+
+    private static void requireKey(Bytes key) {
+        if (key.length() != PublicKey.BYTES) {
+            throw new IllegalArgumentException("WireGuard key must be 32 bytes");
+        }
+    }
+}

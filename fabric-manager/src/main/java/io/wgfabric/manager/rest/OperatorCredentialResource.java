@@ -1,0 +1,119 @@
+package io.wgfabric.manager.rest;
+
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Command.CreateOperator;
+import io.wgfabric.api.Command.RevokeOperator;
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.wire.ApiRequests.CreateOperatorRequest;
+import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.core.wire.ApiResponses.IdentityProviderResponse;
+import io.wgfabric.core.wire.CreateOperatorResponse;
+import io.wgfabric.core.wire.OperatorInfo;
+import io.wgfabric.manager.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for operator credentials and the identity provider settings. */
+final class OperatorCredentialResource {
+
+    private final RestApiContext context;
+    private final AsyncRestResponder support;
+
+    OperatorCredentialResource(RestApiContext context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    void create(RestExchange exchange) {
+        Operator operator = validated(exchange.parseBody(CreateOperatorRequest.class)::operator);
+        support.respondToCommand(exchange, new CreateOperator(operator), 201, view -> createdResponse(operator, view));
+    }
+
+    void list(RestExchange exchange) {
+        support.respondToRead(exchange, read -> {
+            Stream<Operator> operators = read.view().operators().stream();
+            return exchange.page(read, operators, operator -> operator.id().text(), OperatorInfo::of);
+        });
+    }
+
+    void revoke(RestExchange exchange) {
+        RequestId requestId = exchange.requestId();
+        CompletionStage<Outcome> outcome = resolveId(exchange.pathParam("operator"))
+                .thenCompose(id -> context.fabric().submit(exchange.actor(), requestId, new RevokeOperator(id)));
+        support.respondNoContent(exchange, outcome.thenApply(Outcome::orThrow));
+    }
+
+    void showProvider(RestExchange exchange) {
+        support.respondToRead(
+                exchange,
+                read -> toResponse(read.view().cluster().map(Cluster::provider).orElse(null)));
+    }
+
+    void setProvider(RestExchange exchange) {
+        submit(exchange, validated(exchange.parseBody(IdentityProviderSettings.class)::provider));
+    }
+
+    void removeProvider(RestExchange exchange) {
+        submit(exchange, null);
+    }
+
+    private void submit(RestExchange exchange, @Nullable IdentityProvider provider) {
+        support.respondToCommand(
+                exchange, new Command.SetIdentityProvider(provider), 200, view -> toResponse(provider));
+    }
+
+    private static IdentityProviderResponse toResponse(@Nullable IdentityProvider provider) {
+        return new IdentityProviderResponse(provider == null ? null : IdentityProviderSettings.of(provider));
+    }
+
+    /** Resolves an operator ID or name. An ID is not checked, so that a retried command gets the original response. */
+    private CompletionStage<OperatorId> resolveId(String idOrName) {
+        return OperatorId.isValid(idOrName)
+                ? CompletableFuture.completedFuture(new OperatorId(idOrName))
+                : support.readLatest().thenApply(read -> findByName(read.view(), idOrName));
+    }
+
+    private static OperatorId findByName(FabricView view, String name) {
+        return view.operators().stream()
+                .filter(operator -> operator.name().equals(name))
+                .map(Operator::id)
+                .findFirst()
+                .orElseThrow(() -> new CommandRejectedException(new CommandRejection(
+                        Reason.OPERATOR_UNKNOWN, "operator not found; see 'fabric operator list'")));
+    }
+
+    private CreateOperatorResponse createdResponse(Operator operator, FabricView view) {
+        ClusterKeyring keyring = context.keyring();
+        return new CreateOperatorResponse(
+                operator.id(),
+                operator.name(),
+                operator.access().text(),
+                keyring.cluster(),
+                view.managers().stream()
+                        .filter(Node::isActive)
+                        .map(Node::services)
+                        .filter(Objects::nonNull)
+                        .map(ManagerEndpoints::api)
+                        .toList(),
+                Certificates.encode(keyring.ca().certificate()));
+    }
+}

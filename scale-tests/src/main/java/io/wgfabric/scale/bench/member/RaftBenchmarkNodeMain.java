@@ -1,0 +1,93 @@
+package io.wgfabric.scale.bench.member;
+
+import io.wgfabric.core.log.RaftMemberStatus;
+import io.wgfabric.core.log.ReplicatedStateMachine;
+import io.wgfabric.jgroups.JGroupsLog;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jgroups.View;
+import org.jgroups.util.NameCache;
+
+/** Runs one member of this project's Raft log for benchmarks, with mutual TLS and a counter as state machine. */
+public final class RaftBenchmarkNodeMain {
+    private static final Duration APPEND_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration ADD_VOTER_TIMEOUT = Duration.ofSeconds(50);
+
+    private RaftBenchmarkNodeMain() {}
+
+    /** A state machine that only counts commands. Benchmarks thus measure the log alone. */
+    static final class CounterReplica implements ReplicatedStateMachine {
+        private long count;
+
+        @Override
+        public byte[] apply(long index, byte[] command) {
+            return encode(++count);
+        }
+
+        @Override
+        public Supplier<byte[]> snapshot() {
+            byte[] state = encode(count);
+            return () -> state;
+        }
+
+        @Override
+        public void restore(byte[] snapshot) {
+            count = ByteBuffer.wrap(snapshot).getLong();
+        }
+
+        @Override
+        public void onHalt(Throwable cause) {
+            Runtime.getRuntime().halt(1);
+        }
+
+        static byte[] encode(long value) {
+            return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
+        }
+    }
+
+    /** Runs the member with the arguments from {@link BenchmarkMemberConfig#toArguments}. Member 0 bootstraps. */
+    public static void main(String[] arguments) throws Exception {
+        BenchmarkMemberConfig config = BenchmarkMemberConfig.parse(arguments);
+        JGroupsLog.Builder builder = JGroupsLog.builder()
+                .cluster("bench")
+                .self(config.id())
+                .bind(config.bindAddress())
+                .directory(config.dataDirectory())
+                .members(config::peers)
+                .tls(BenchmarkCertificateAuthority.sslContext(config.keyDirectory(), config.id()));
+        if (config.index() == 0) {
+            builder.bootstrap();
+        }
+        try (JGroupsLog log = builder.build()) {
+            log.start(new CounterReplica());
+            BenchmarkRpcServer.serve(config.clientAddress(), new FabricLogBackend(log));
+            Thread.currentThread().join();
+        }
+    }
+
+    private record FabricLogBackend(JGroupsLog log) implements BenchmarkRpcServer.LogBackend {
+        @Override
+        public CompletionStage<byte[]> append(byte[] command) {
+            return log.append(command, APPEND_TIMEOUT);
+        }
+
+        @Override
+        public String status() {
+            RaftMemberStatus status = log.status();
+            String leader = status.leader() == null ? "-" : status.leader();
+            View view = log.channel().getView();
+            String coordinator = view == null ? "-" : NameCache.get(view.getCoord());
+            return status.role().name().toLowerCase(Locale.ROOT) + " " + leader + " " + status.term() + " "
+                    + status.voters().size() + " " + status.appliedIndex() + " "
+                    + status.connected().size() + " " + coordinator;
+        }
+
+        @Override
+        public CompletionStage<Void> addVoter(String member) {
+            return log.addVoter(member, ADD_VOTER_TIMEOUT);
+        }
+    }
+}
