@@ -33,7 +33,7 @@ tests:
           - exp_labels: {job: fabric, severity: critical}
             exp_annotations:
               summary: 'The cluster has no leader: writes fail, but existing tunnels are unaffected'
-              runbook: 'docs/RUNBOOK.md#alert-nobody-leads'
+              runbook: 'docs/RUNBOOK.md#alert-no-leader'
       - eval_time: 5m
         alertname: FabricNoLeader
         exp_alerts: []
@@ -67,7 +67,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Frequent leader elections: 4 in 10 minutes'
-              runbook: 'docs/RUNBOOK.md#alert-nobody-leads'
+              runbook: 'docs/RUNBOOK.md#alert-no-leader'
       - eval_time: 16m
         alertname: FabricElections
         exp_alerts: []
@@ -159,7 +159,7 @@ tests:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
               summary: '2 nodes accept traffic that the access policy denies'
-              runbook: 'docs/RUNBOOK.md#alert-nodes-are-open'
+              runbook: 'docs/RUNBOOK.md#alert-nodes-do-not-enforce-the-access-policy'
       - eval_time: 9m
         alertname: FabricNodesUnfiltered
         exp_alerts: []
@@ -175,7 +175,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
               summary: 'Nodes are rejecting netmaps (reported by m1)'
-              runbook: 'docs/RUNBOOK.md#alert-configurations-are-refused-or-differ'
+              runbook: 'docs/RUNBOOK.md#alert-netmaps-are-rejected-or-out-of-date'
       - eval_time: 14m
         alertname: FabricNetmapRejected
         exp_alerts: []
@@ -191,7 +191,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
               summary: 'Netmap drift: nodes have a configuration that differs from the cluster state'
-              runbook: 'docs/RUNBOOK.md#alert-configurations-are-refused-or-differ'
+              runbook: 'docs/RUNBOOK.md#alert-netmaps-are-rejected-or-out-of-date'
       - eval_time: 14m
         alertname: FabricNetmapDrift
         exp_alerts: []
@@ -207,7 +207,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Manager m1 is dropping replication messages from an unauthorized sender'
-              runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
+              runbook: 'docs/RUNBOOK.md#alert-requests-or-connections-are-rejected'
       - eval_time: 14m
         alertname: FabricUnauthorizedReplication
         exp_alerts: []
@@ -223,7 +223,7 @@ tests:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
               summary: '100 joins were rejected in 10 minutes'
-              runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
+              runbook: 'docs/RUNBOOK.md#alert-requests-or-connections-are-rejected'
       - eval_time: 23m
         alertname: FabricJoinsRejected
         exp_alerts: []
@@ -239,7 +239,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Manager m1 is closing slow or excess connections'
-              runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
+              runbook: 'docs/RUNBOOK.md#alert-requests-or-connections-are-rejected'
       - eval_time: 14m
         alertname: FabricConnectionsDropped
         exp_alerts: []

@@ -17,7 +17,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The cluster has no leader: writes fail, but existing tunnels are unaffected'
-          runbook: 'docs/RUNBOOK.md#alert-nobody-leads'
+          runbook: 'docs/RUNBOOK.md#alert-no-leader'
 
       - alert: FabricQuorumAtRisk
         expr: fabric_raft_voters >= 3 and fabric_raft_voters_connected == floor(fabric_raft_voters / 2) + 1
@@ -32,7 +32,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Frequent leader elections: {{ $value }} in 10 minutes'
-          runbook: 'docs/RUNBOOK.md#alert-nobody-leads'
+          runbook: 'docs/RUNBOOK.md#alert-no-leader'
 
       - alert: FabricReplicaBehind
         expr: max by (job) (fabric_raft_commit_index) - on (job) group_right fabric_raft_applied_index > 1000
@@ -90,42 +90,42 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $value }} nodes accept traffic that the access policy denies'
-          runbook: 'docs/RUNBOOK.md#alert-nodes-are-open'
+          runbook: 'docs/RUNBOOK.md#alert-nodes-do-not-enforce-the-access-policy'
 
       - alert: FabricNetmapRejected
         expr: increase(fabric_netmap_rejections_total[10m]) > 0
         labels: {severity: critical}
         annotations:
           summary: 'Nodes are rejecting netmaps (reported by {{ $labels.instance }})'
-          runbook: 'docs/RUNBOOK.md#alert-configurations-are-refused-or-differ'
+          runbook: 'docs/RUNBOOK.md#alert-netmaps-are-rejected-or-out-of-date'
 
       - alert: FabricNetmapDrift
         expr: increase(fabric_netmap_drifts_total[10m]) > 0
         labels: {severity: critical}
         annotations:
           summary: 'Netmap drift: nodes have a configuration that differs from the cluster state'
-          runbook: 'docs/RUNBOOK.md#alert-configurations-are-refused-or-differ'
+          runbook: 'docs/RUNBOOK.md#alert-netmaps-are-rejected-or-out-of-date'
 
       - alert: FabricUnauthorizedReplication
         expr: increase(fabric_replication_rejections_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: 'Manager {{ $labels.instance }} is dropping replication messages from an unauthorized sender'
-          runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
+          runbook: 'docs/RUNBOOK.md#alert-requests-or-connections-are-rejected'
 
       - alert: FabricJoinsRejected
         expr: sum by (job) (increase(fabric_joins_total{outcome="rejected"}[10m])) > 20
         labels: {severity: warning}
         annotations:
           summary: '{{ $value | humanize }} joins were rejected in 10 minutes'
-          runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
+          runbook: 'docs/RUNBOOK.md#alert-requests-or-connections-are-rejected'
 
       - alert: FabricConnectionsDropped
         expr: increase(fabric_connections_dropped_total[10m]) > 100
         labels: {severity: warning}
         annotations:
           summary: 'Manager {{ $labels.instance }} is closing slow or excess connections'
-          runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
+          runbook: 'docs/RUNBOOK.md#alert-requests-or-connections-are-rejected'
 
       - alert: FabricSlowJoins
         expr: histogram_quantile(0.99, sum by (job, le) (rate(fabric_join_seconds_bucket[5m]))) > 5

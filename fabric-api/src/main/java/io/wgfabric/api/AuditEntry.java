@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param revision the revision at which the command was applied
  * @param action the command name, such as {@code create-token}
  * @param subject the object of the command, such as a node or token ID
- * @param outcome {@code accepted}, or the {@link Rejection.Reason#slug} of the rejection
+ * @param outcome {@code accepted}, or the {@link CommandRejection.Reason#slug} of the rejection
  * @param detail a human-readable line; never contains a secret
  * @param manager the Raft member ID of the manager that proposed the command, verified by the leader; null below
  *     feature level 4

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A fixture for testing REST API authorization. It runs managers and provides a client for each kind of caller in
- * {@code rights.txt}.
+ * {@code permissions.txt}.
  */
 final class ApiAuthorizationFixture implements AutoCloseable {
     /** A placeholder response for a successfully opened stream. The real response never completes. */

@@ -22,11 +22,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Tests which callers may use each API route. Covers every route in the OpenAPI document; {@code rights.txt} holds the
+ * Tests which callers may use each API route. Covers every route in the OpenAPI document; {@code permissions.txt} holds the
  * expected results.
  */
 class AuthorizationMatrixTest {
-    private static final List<String> TABLE = SampleRequests.resourceLines("rights.txt");
+    private static final List<String> TABLE = SampleRequests.resourceLines("permissions.txt");
     private static final List<String> CALLER_KINDS =
             Arrays.stream(cells(TABLE.get(0)).split(" +")).skip(1).toList();
 
@@ -69,14 +69,14 @@ class AuthorizationMatrixTest {
         List<String> missing = new ArrayList<>(openApi.routes());
         missing.removeAll(rows().keySet());
         for (String route : missing) {
-            fail(route + " has no row; if these statuses are correct, add to rights.txt:\n"
+            fail(route + " has no row; if these statuses are correct, add to permissions.txt:\n"
                     + formatRow(route, callers.call(route))
                     + "\nand, if the route has a body, add a sample to requests.txt");
         }
         assertEquals(
                 new TreeSet<>(openApi.routes()),
                 new TreeSet<>(rows().keySet()),
-                "rights.txt has rows for routes that do not exist");
+                "permissions.txt has rows for routes that do not exist");
     }
 
     /**

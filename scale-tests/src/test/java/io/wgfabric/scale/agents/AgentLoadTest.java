@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
  *   <li>{@code -Dfabric.agents=100}: number of agents
  *   <li>{@code -Dfabric.joining=16}: number of concurrent joins
  *   <li>{@code -Dfabric.changes=30}: number of netmap changes
- *   <li>{@code -Dfabric.rest=60}: length of the idle phase in seconds
+ *   <li>{@code -Dfabric.idle.seconds=60}: length of the idle phase in seconds
  *   <li>{@code -Dfabric.heap=256m}: heap size of each manager; the default is the launcher's
  * </ul>
  */
@@ -152,7 +152,7 @@ final class AgentLoadTest {
         List<ProcessHandle> processes = processes(cluster);
         long openedBefore = fleet.counters().streamAttempts.sum();
         List<ResourceUsage> before = ResourceUsage.of(processes);
-        Duration idleDuration = Duration.ofSeconds(Integer.getInteger("fabric.rest", 60));
+        Duration idleDuration = Duration.ofSeconds(Integer.getInteger("fabric.idle.seconds", 60));
         long start = System.nanoTime();
         // This is the measurement interval for idle CPU usage, so there is no condition to await.
         Thread.sleep(idleDuration.toMillis());

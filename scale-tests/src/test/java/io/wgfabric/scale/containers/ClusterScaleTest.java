@@ -39,7 +39,7 @@ import tools.jackson.databind.JsonNode;
  * <ul>
  *   <li>{@code -Dfabric.managers=3}, {@code -Dfabric.peers=100}: cluster size; default 3 managers and 10 peers
  *   <li>{@code -Dfabric.late=10}: number of additional peers that join while the leader is down
- *   <li>{@code -Dfabric.rest=60}: length of the idle measurement in seconds
+ *   <li>{@code -Dfabric.idle.seconds=60}: length of the idle measurement in seconds
  *   <li>{@code -Dfabric.privilege}, {@code -Dfabric.engine}: see {@link ContainerClusterAcceptanceTest}
  * </ul>
  */
@@ -50,7 +50,7 @@ final class ClusterScaleTest {
     private static final int MANAGERS = ContainerClusterAcceptanceTest.MANAGERS;
     private static final int PEERS = ContainerClusterAcceptanceTest.PEERS;
     private static final int LATE_PEERS = Integer.getInteger("fabric.late", 10);
-    private static final Duration IDLE_DURATION = Duration.ofSeconds(Integer.getInteger("fabric.rest", 60));
+    private static final Duration IDLE_DURATION = Duration.ofSeconds(Integer.getInteger("fabric.idle.seconds", 60));
     private static final Path OUTPUT_DIRECTORY = Path.of("target", "scale");
 
     /** The number of repetitions of each measured event. This gives the report several samples of each. */

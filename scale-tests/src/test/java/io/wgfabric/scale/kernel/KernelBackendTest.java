@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the agent with the kernel WireGuard backend in a virtual machine. {@code src/kernel/vm} boots the VM, and
- * {@code src/kernel/story} runs a manager and two peers in network namespaces, alongside other network management
+ * {@code src/kernel/scenario} runs a manager and two peers in network namespaces, alongside other network management
  * software.
  */
 @Tag("kernel")
@@ -70,8 +70,8 @@ final class KernelBackendTest {
         Path coexistenceScripts = Path.of("target", "neighbours").toAbsolutePath();
         ThirdPartySoftwareFixture.writeScripts(coexistenceScripts);
         String vm = Path.of("src", "kernel", "vm").toAbsolutePath().toString();
-        String story = Path.of("src", "kernel", "story").toAbsolutePath().toString();
-        Path output = run(TIMEOUT_SECONDS, vm, story, coexistenceScripts.toString(), launcher);
+        String scenario = Path.of("src", "kernel", "scenario").toAbsolutePath().toString();
+        Path output = run(TIMEOUT_SECONDS, vm, scenario, coexistenceScripts.toString(), launcher);
         Map<String, List<String>> results = parseResults(output);
         results.forEach((name, values) -> System.out.println("kernel: " + name + " " + values));
         String log = String.join("\n", Files.readAllLines(output));
