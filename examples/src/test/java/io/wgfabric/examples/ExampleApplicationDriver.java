@@ -49,7 +49,7 @@ final class ExampleApplicationDriver {
                 .run("curl", "-ksS", "--fail-with-body", "--noproxy", "*", "-X", method, "-H", header, url);
     }
 
-    /** Places an order, retrying until it succeeds. A real client also retries on a 503 during an election. */
+    /** Submits a purchase to the example shop. Retries, as a real client must during a Raft election. */
     static String sell(FabricNode member, String customer, String order, int boxes) {
         return Await.value(
                 member + " accepts the order",

@@ -22,7 +22,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the example shop with three server processes and real agents in network namespaces. Requires root. */
 @Tag("embedding")
 class ExampleEndToEndTest {
-    /** The number of peer machines per test customer. Two customers order them from the example shop. */
     private static final int BOXES = Integer.getInteger("boxes", 10);
 
     @ParameterizedTest

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.WebServer;
 
-/** Tests an agent's requests against each supported HTTP server that can host a manager. */
+/** Tests the manager API on the JDK HTTP server, Tomcat and Javalin. */
 @Timeout(120)
 class HttpServerAdaptersTest {
     private enum ServerType {

@@ -58,7 +58,7 @@ final class AgentlessDeviceGateway {
     private static final Logger LOGGER = System.getLogger(AgentlessDeviceGateway.class.getName());
     private static final int KEEPALIVE_SECONDS = 25;
 
-    /** The assumed maximum delay until the managers learn of a client's WireGuard handshake. */
+    /** The time allowed for reporting a WireGuard handshake to the managers. */
     private static final Duration REPORT_LAG = Duration.ofSeconds(5);
 
     /**

@@ -180,10 +180,7 @@ final class DesiredStateFactory {
                 .toList();
     }
 
-    /**
-     * Returns this node's packet filter configuration. It describes the inbound traffic that the access policy allows.
-     * Null if all traffic is allowed.
-     */
+    /** Returns the inbound traffic that this node's firewall must allow. Null means all traffic. */
     static PacketFilter.@Nullable Config filterScope(Netmap netmap, Member self) {
         List<FilterRule> rules = netmap.filterRulesFor(self).orElse(null);
         if (rules == null) {

@@ -31,13 +31,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks this host's underlay addresses. On a peer, it also reports endpoint changes to the managers. A manager's
- * endpoints are published by its server process. Confined to the reporter thread.
+ * Reports this host's WireGuard endpoints to the managers. On a manager, it only tracks the local addresses, and the
+ * server process publishes the endpoints. Confined to the reporter thread.
  */
 final class EndpointPublisher {
     private static final Logger LOGGER = System.getLogger(EndpointPublisher.class.getName());
 
-    /** The heartbeat interval while this node's endpoints are still being discovered. */
+    /** The delay between attempts to discover this node's public IP address and port. */
     static final Duration DISCOVERY_INTERVAL = Duration.ofMillis(500);
 
     /**
@@ -59,7 +59,6 @@ final class EndpointPublisher {
     /** This host's addresses. Null if they need to be rediscovered, and always on a manager. */
     private @Nullable List<Address> addresses;
 
-    /** Whether any manager's WireGuard interface has seen this node's IP address and port. */
     private boolean observedByManager;
 
     EndpointPublisher(

@@ -42,10 +42,9 @@ final class HostConfigurator implements ReconcileLoop.Host {
 
     private final FirewallAllowRules gatewayExceptions;
 
-    /** The forwarding configuration that last caused a warning. It is kept to avoid repeating the warning. */
     private ForwardingConfigurator.@Nullable Config lastRestricted;
 
-    /** The cache key for {@link #filterScope} and {@link #rules}. */
+    /** The netmap from which the cached firewall rules were computed. */
     private @Nullable Netmap filterNetmap;
 
     private PacketFilter.@Nullable Config filterScope;
@@ -146,7 +145,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
             LOGGER.log(
                     Level.WARNING,
                     "Not forwarding " + traffic
-                            + ": this host forwards only for its advertised routes "
+                            + ": this host forwards only to the routes that it advertises, currently "
                             + settings.advertisedRoutes()
                             + "; add routes with 'fabric peer advertise-routes'");
         }

@@ -41,17 +41,12 @@ final class IdleHeartbeatSuppressor {
         return true;
     }
 
-    /**
-     * Returns whether a new cycle of {@code period} heartbeats has begun. The first heartbeat begins a cycle. Skipped
-     * heartbeats count.
-     */
+    /** Returns true once every {@code period} heartbeats, on the first one. Skipped heartbeats count. */
     boolean isPeriodStart(int period) {
         return count % period <= skipped;
     }
 
-    /**
-     * Returns whether a periodic task is due. {@code period} is its interval in heartbeats. Skipped heartbeats count.
-     */
+    /** Returns true once every {@code period} heartbeats, on the last one. Skipped heartbeats count. */
     boolean isPeriodEnd(int period) {
         return (count + 1) % period <= skipped;
     }

@@ -196,7 +196,8 @@ public record LocalNodeStatus(
         SignedNetmap stored = store.netmapFile()
                 .read()
                 .orElseThrow(() -> new IOException("this node has not received its network configuration yet;"
-                        + " approve the node with 'fabric node approve', or start it with 'fabric peer run'"));
+                        + " start it with 'fabric peer run' if it is stopped, or run 'fabric node approve'"
+                        + " if it is pending approval"));
         try {
             return verify(store, identity, stored);
         } catch (CryptoException e) {

@@ -21,7 +21,7 @@ import java.util.Optional;
  * unterminated last line is the result of a crash and is ignored. Thread-safe.
  */
 public final class NetmapCacheFile {
-    /** Keeps a small netmap file from being rewritten often. A smaller full netmap counts as this size. */
+    /** The minimum netmap size assumed by {@link #deltaRatio}. It avoids frequent rewrites of small files. */
     private static final long MIN_BASE_BYTES = 16 << 10;
 
     private final NodeDataDirectory directory;
@@ -119,7 +119,6 @@ public final class NetmapCacheFile {
         verifiedAtJoin = Map.of(signed, verified);
     }
 
-    /** Removes and returns the cached verified netmap. Empty unless {@code stored} was verified at join time. */
     synchronized Optional<VerifiedNetmap> pollVerified(SignedNetmap stored) {
         Optional<VerifiedNetmap> verified = Optional.ofNullable(verifiedAtJoin.get(stored));
         verifiedAtJoin = Map.of();

@@ -197,8 +197,8 @@ final class NetmapReceiver implements AutoCloseable {
         @Override
         public boolean onRejected(String slug, String message, StateVersion asOf) {
             if (asOf.isBefore(netmapStore.latestVersion())) {
-                String format = "Ignoring an error from a manager whose cluster state is out of date: {2}"
-                        + " (the manager is at {0}, but this node has already seen {1})";
+                String format = "Ignoring an error from an out-of-date manager (its state version is {0},"
+                        + " but this node has seen {1}): {2}";
                 LOGGER.log(Level.INFO, format, asOf, netmapStore.latestVersion(), message);
                 return false;
             }

@@ -143,7 +143,6 @@ final class ReconcileLoop {
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
     }
 
-    /** Makes local changes trigger a reconcile of all peers. Covers links, the firewall and gateway keys. */
     void watchForChanges() {
         tunnel.onChange(this::onLinkChange);
         host.onChange(this::onLinkChange);
@@ -284,7 +283,6 @@ final class ReconcileLoop {
         }
     }
 
-    /** Pings the monitored peers. Also notifies each peer whose direct path this node has abandoned. */
     private void probeAndSignal(Netmap netmap) {
         prober.probe(netmap, paths.monitored(), paths.suspected());
         signaler.sendLeave(paths.abandoned().stream()

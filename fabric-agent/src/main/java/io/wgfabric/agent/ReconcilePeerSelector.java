@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class ReconcilePeerSelector {
     private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofSeconds(30);
 
-    /** The maximum traffic per peer at which this node still counts as idle. It leaves room for pings. */
+    /** The per-peer allowance for ping traffic, in bytes. Any more traffic means that this node is not idle. */
     static final int PING_BYTES = 200;
 
     private final AtomicBoolean fullPassRequested = new AtomicBoolean();
@@ -74,7 +74,6 @@ final class ReconcilePeerSelector {
      * @param idle whether the netmap is unchanged and no path needs attention
      */
     record PeerSubset(Netmap evaluated, Netmap reconciled, List<Member> removed, boolean idle) {
-        /** Returns the WireGuard public keys of the netmap's nodes. Includes {@link #removed}; omits spare keys. */
         Set<PublicKey> keys(Netmap netmap) {
             Set<PublicKey> keys = new HashSet<>();
             netmap.members().forEach(member -> keys.add(member.keys().main()));

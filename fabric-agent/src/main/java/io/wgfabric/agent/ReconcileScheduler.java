@@ -24,7 +24,6 @@ final class ReconcileScheduler {
     /** The pause after a slow reconcile pass, as a multiple of its duration. Keeps busy agents from hogging the CPU. */
     private static final int THROTTLE_FACTOR = 8;
 
-    /** The pause after an urgent reconcile pass, as a multiple of its duration. Used while other nodes wait. */
     private static final int URGENT_THROTTLE_FACTOR = 2;
 
     private final AgentClock clock;
@@ -70,7 +69,7 @@ final class ReconcileScheduler {
         urgent = false;
     }
 
-    /** Sleeps during a reconcile pass. The sleep does not count toward the measured duration of the pass. */
+    /** Sleeps for the given duration. The time is excluded from the measured cost of the reconcile pass. */
     void sleep(Duration duration) {
         long deadline = clock.nanoTime() + duration.toNanos();
         for (long remaining = duration.toNanos(); remaining > 0; remaining = deadline - clock.nanoTime()) {
@@ -79,7 +78,7 @@ final class ReconcileScheduler {
         passStartNanos += duration.toNanos();
     }
 
-    /** Marks this node's pending changes as urgent. Used when other nodes are waiting for them. */
+    /** Shortens the pause before the next reconciliation. Call it when other nodes are waiting for this one. */
     void markUrgent() {
         urgent = true;
     }

@@ -41,13 +41,10 @@ final class StatusReporter {
 
     private static final String HEARTBEAT_PATH = "/v1/heartbeat";
 
-    /**
-     * How often this node also reports to a backup manager, in heartbeats. The first manager might misreport this
-     * node's state.
-     */
+    /** Every Nth heartbeat is also sent to a second manager. The first might misreport this node's state. */
     private static final int SECONDARY_PERIOD = 3;
 
-    /** How often this node picks a different backup manager for its status reports, in heartbeats (30 minutes). */
+    /** The number of heartbeats after which this node picks a new secondary manager. Equals 30 minutes. */
     private static final int SECONDARY_ROTATION_PERIOD = 360;
 
     /** How long to wait for a heartbeat response. Short enough to fail over before the node seems unresponsive. */
@@ -91,7 +88,6 @@ final class StatusReporter {
     /** Whether heartbeats include per-peer reports. Cleared if an older manager rejects them as invalid. */
     private boolean reportPeers = true;
 
-    /** The subnets and agentless clients that a manager told this node to monitor. Null if there are none. */
     private HeartbeatResponse.@Nullable MonitoringAssignment duty;
 
     private boolean warnedUnreachable;

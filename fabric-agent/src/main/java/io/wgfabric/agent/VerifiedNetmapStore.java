@@ -33,10 +33,7 @@ public final class VerifiedNetmapStore {
     private final NodeId self;
     private final NetmapVerifier verifier;
 
-    /**
-     * This node's randomized value of the delta size limit, {@link #MAX_GROWTH}. The jitter keeps nodes from all
-     * downloading a full netmap at the same time.
-     */
+    /** {@link #MAX_GROWTH} plus random jitter. This keeps nodes from all fetching a full netmap at once. */
     private final double maxGrowth = MAX_GROWTH + ThreadLocalRandom.current().nextDouble();
 
     private volatile StateVersion latestVersion;
@@ -55,7 +52,7 @@ public final class VerifiedNetmapStore {
         latestVersion = file.latestVersion();
     }
 
-    /** Returns the latest accepted version, or {@link StateVersion#NONE} if there is none. */
+    /** Returns the version of the latest accepted netmap. {@link StateVersion#NONE} if there is none. */
     public StateVersion latestVersion() {
         return latestVersion;
     }
@@ -166,8 +163,9 @@ public final class VerifiedNetmapStore {
     private void requireNotOlder(StateVersion received) {
         if (received.epoch() < latestVersion.epoch()) {
             throw new CryptoException(
-                    "received cluster state from before a disaster recovery (" + received + "; the current epoch is "
-                            + latestVersion.epoch() + "); stop the managers that were left out of the recovery");
+                    "received cluster state from before a disaster recovery (its version is " + received
+                            + ", but the cluster is now in epoch " + latestVersion.epoch()
+                            + "); stop the managers that were left out of the recovery");
         }
         if (received.isBefore(latestVersion)) {
             throw new CryptoException("rejected outdated cluster state: version " + received + " is older than "
@@ -188,7 +186,7 @@ public final class VerifiedNetmapStore {
         if (base == null || base.stateVersion().isBefore(latestVersion)) {
             needsFull = true;
             throw new MissedNetmapDeltaException(
-                    "cannot apply an incremental netmap update: this node has no full netmap yet");
+                    "cannot update the network configuration incrementally: this node needs a full copy first");
         }
         VerifiedNetmap next;
         try {

@@ -236,7 +236,6 @@ class DesiredStateFactoryTest {
         assertEquals(1400, network.mtu());
     }
 
-    /** Tests that two nodes use the older of their two versions of the cluster's PSK secret. */
     @Test
     void usesPskOfLowerGeneration() {
         assertEquals(PresharedKey.NONE, psk(0, 2, true));
@@ -257,7 +256,6 @@ class DesiredStateFactoryTest {
         return network.peers().get(0).mainPsk();
     }
 
-    /** An unpublished WireGuard key has no PSK. No handshake uses a key before the node publishes it. */
     @Test
     void unpublishedKeyHasNoPsk() {
         WireGuardKeys keys = ownKeys.withNext(InterfaceSlot.SPARE, PrivateKey.generate(new SecureRandom()));

@@ -116,10 +116,7 @@ class NodeStoreTest {
         assertFalse(Files.exists(temp.resolve("node")));
     }
 
-    /**
-     * Simulates a data directory that is a mount point. A path that ends in a dot cannot be removed either (rmdir(2):
-     * EINVAL and EBUSY).
-     */
+    /** Tests erasing a directory that cannot be deleted. A path that ends in a dot simulates a mount point. */
     @Test
     void undeletableDirectoryIsLeftEmpty() throws IOException {
         NodeStore store = new NodeStore(temp.resolve("node").resolve("."));

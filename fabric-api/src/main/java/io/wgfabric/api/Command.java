@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Command {
 
-    /** Returns the lowest cluster compatibility version (feature level) that supports this command's field values. */
+    /** Returns the minimum feature level (cluster protocol version) needed for this command's arguments. */
     default int contentFeatureLevel() {
         return 1;
     }

@@ -32,17 +32,14 @@ public record CommandRejection(Reason reason, String message) {
         NODE_WRONG_STATE("node-wrong-state", Category.CONFLICT),
         LAST_MANAGER("last-manager", Category.CONFLICT),
         ROTATION_WRONG_PHASE("rotation-wrong-phase", Category.CONFLICT),
-        /** A manager's software is too old for the command or the cluster. Upgrade that manager. */
+        /** A manager runs an outdated software version. Upgrade it to support the command or join the cluster. */
         LEVEL_TOO_LOW("level-too-low", Category.CONFLICT),
         /**
          * The command conflicts with a concurrent change to the cluster's encryption keys. A change to the set of
          * managers during a key rotation has the same effect. Retry with a new command.
          */
         SEALING_OUTDATED("sealing-outdated", Category.CONFLICT),
-        /**
-         * The address to release is neither reserved nor recently freed. Only a reserved address, or one that is
-         * waiting to become reusable, can be released.
-         */
+        /** The IP address cannot be released. It must be reserved or be waiting to become reusable. */
         ADDRESS_UNKNOWN("address-unknown", Category.NOT_FOUND),
         /**
          * The command conflicts with a signing key rotation. The keys changed after the command was created, or a
@@ -73,7 +70,7 @@ public record CommandRejection(Reason reason, String message) {
         }
     }
 
-    /** The classes of rejection, grouped by what the caller can do about them. */
+    /** A broad type of rejection. It tells the caller how to react. */
     public enum Category {
         /** The request is invalid and must be corrected. */
         INVALID,

@@ -119,7 +119,7 @@ public record CreateTokenRequest(
             return this;
         }
 
-        /** Makes joining nodes ephemeral. Such a node is removed after it has been offline for the grace period. */
+        /** Enables automatic removal of offline nodes that joined with this token. {@code grace} is the delay. */
         public Builder ephemeral(Duration grace) {
             graceSeconds = grace.toSeconds();
             return this;

@@ -56,10 +56,10 @@ public interface FabricView {
     /** Returns the node to which the given overlay address is allocated, if any. */
     Optional<Node> node(Address address);
 
-    /** Returns the usage of each address pool, in allocation order. */
+    /** Returns the usage of each address pool. Addresses are allocated from earlier pools in the list first. */
     List<PoolUsage> pools();
 
-    /** Returns the allocation status of an address, or empty if no pool can allocate it. */
+    /** Returns the allocation status of an IP address. Empty if it is outside all address pools. */
     Optional<AddressStatus> address(Address address);
 
     /**

@@ -114,8 +114,8 @@ final class LocalCliSocketServer implements AutoCloseable {
         } catch (IOException e) {
             LOGGER.log(
                     Level.DEBUG,
-                    "This node can no longer run 'fabric' commands in its own process;"
-                            + " they still work, but start more slowly: {0}",
+                    "The local socket that speeds up 'fabric' commands has closed;"
+                            + " commands still work, but start more slowly: {0}",
                     e.toString());
             close();
         }

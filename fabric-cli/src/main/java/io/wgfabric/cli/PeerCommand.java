@@ -214,8 +214,9 @@ final class PeerCommand {
 
     @Command(
             name = "advertise-routes",
-            description = "Advertise subnet routes, or advertise this node as an exit node or hub. Takes effect"
-                    + " once an operator approves it with 'fabric node routes' or 'fabric node hub'.",
+            description = "Advertise subnet routes, or offer this node as an exit node or a hub (a relay for other"
+                    + " nodes). Takes effect once an operator approves it with 'fabric node routes' or"
+                    + " 'fabric node hub'.",
             footer = {
                 "  fabric peer advertise-routes 192.168.7.0/24",
                 "  fabric peer advertise-routes 0.0.0.0/0,::/0           act as an exit node",
@@ -231,13 +232,14 @@ final class PeerCommand {
                 arity = "1..*",
                 paramLabel = "CIDR",
                 split = ",",
-                description = "Comma-separated routes to advertise, replacing the current ones. Use 'hub' to offer"
-                        + " this node as a relay for other nodes, or 'none' to advertise nothing.")
+                description = "Comma-separated subnets to advertise, replacing the current ones. Also accepts the"
+                        + " keywords 'hub' (offer to relay traffic between other nodes) and 'none'"
+                        + " (advertise nothing).")
         private List<String> routes = List.of();
 
         @Option(
                 names = "--withdraw",
-                description = "Allow removing approved routes that are missing from the new list.")
+                description = "Confirm that this node stops advertising any approved route that you do not list.")
         private boolean withdraw;
 
         @Override

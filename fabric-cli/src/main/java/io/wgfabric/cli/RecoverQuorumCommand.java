@@ -74,7 +74,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
             PrintWriter out, String operation, long epoch, Revision revision, Object manager, Path dataDir) {
         out.println();
         out.println(operation + " complete: " + manager + " is now the only manager"
-                + " (state revision " + revision + ", recovery epoch " + epoch + ")."
+                + " (state version: revision " + revision + " of epoch " + epoch + ")."
                 + " Start it, then add more managers:");
         out.println();
         out.println("    fabric server run --data " + dataDir);

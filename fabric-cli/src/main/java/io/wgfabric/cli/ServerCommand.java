@@ -169,9 +169,7 @@ final class ServerCommand {
             }
         }
 
-        /**
-         * Stops the manager and exits with status 0. The JVM's default status after a signal would indicate a failure.
-         */
+        /** Shuts down the manager process with exit status 0. By default, a signal causes a nonzero status. */
         private static void stop(ManagerServer server, Runnable stopCommandServer) {
             stopCommandServer.run();
             server.close();
@@ -244,12 +242,13 @@ final class ServerCommand {
         private static void printTokens(ManagerServer server, PrintWriter out) {
             IssuedToken peer = issueToken(server, Role.PEER, 0);
             IssuedToken manager = issueToken(server, Role.MGMT, Limits.MAX_MANAGERS - 1);
-            out.println("To add a peer (unlimited uses, expires " + peer.token().expires() + "):");
+            out.println("To add a peer (the token has unlimited uses and expires "
+                    + peer.token().expires() + "):");
             out.println();
             out.println("    " + TokenInfo.joinCommand(Role.PEER, peer.text()));
             out.println();
-            out.println("A cluster needs three managers to tolerate one failure. To add a manager ("
-                    + manager.token().uses() + " uses, expires "
+            out.println("A cluster needs three managers to tolerate one failure. To add a manager (the token has "
+                    + manager.token().uses() + " uses and expires "
                     + manager.token().expires() + "):");
             out.println();
             out.println("    " + TokenInfo.joinCommand(Role.MGMT, manager.text()));
@@ -312,7 +311,9 @@ final class ServerCommand {
         @Mixin
         private PeerCommand.LocalNodeOptions nodeOptions = new PeerCommand.LocalNodeOptions();
 
-        @Option(names = "--yes", description = "Confirm the erasure. Without this option, nothing is changed.")
+        @Option(
+                names = "--yes",
+                description = "Confirm erasing this manager's state and keys. Without it, nothing is changed.")
         private boolean yes;
 
         @Override
@@ -321,7 +322,8 @@ final class ServerCommand {
             String name = ManagerServer.settings(dataDir).name();
             if (!yes) {
                 throw new IOException(
-                        "manager " + name + " may hold the last copy of the cluster state; back it up, then add --yes");
+                        "manager " + name + " may hold the last copy of the cluster state; back up the state,"
+                                + " then rerun with --yes to erase the manager");
             }
             ManagerServer.erase(dataDir);
             nodeOptions.println(

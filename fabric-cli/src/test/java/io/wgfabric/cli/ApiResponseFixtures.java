@@ -17,7 +17,6 @@ public final class ApiResponseFixtures {
         return READER.forType(StatusResponse.class).readValue(json);
     }
 
-    /** Returns a peer with a single-digit ID and additional JSON fields. */
     public static NodeInfo node(int id, String name, String fields) {
         return READER.forType(NodeInfo.class).readValue("""
                 {"id":"n-000000000000%s","name":"%s","role":"peer","statusSince":"2026-03-01T00:00:00Z",%s}

@@ -78,7 +78,6 @@ class DocumentationScreenshotsTest {
         }
     }
 
-    /** Returns a palette of an image's most frequent colors. */
     private static IndexColorModel palette(BufferedImage image) {
         Map<Integer, Integer> counts = new TreeMap<>();
         for (int rgb : image.getRGB(0, 0, image.getWidth(), image.getHeight(), null, 0, image.getWidth())) {
@@ -92,10 +91,6 @@ class DocumentationScreenshotsTest {
         return new IndexColorModel(8, colors.length, colors, 0, false, -1, DataBuffer.TYPE_BYTE);
     }
 
-    /**
-     * Returns a fake status for the tunnel between two nodes. Most tunnels between the two example offices are relayed
-     * by a manager.
-     */
     private static TunnelReport pairReport(String name, String other, NodeId otherId, NodeId relay) {
         boolean involvesManager = name.startsWith("m") || other.startsWith("m");
         boolean differentSites = name.startsWith("berlin") != other.startsWith("berlin");

@@ -30,7 +30,7 @@ public final class AuditVerifier {
                     + ": one of them was modified";
         }
         if (entry.number() == 1 && !previousHash.equals(AuditLogHashChain.INITIAL_HASH)) {
-            return "entry 1 has the wrong previous hash: the first entry must use the fixed initial hash";
+            return "entry 1 was modified: it refers to a previous entry, but it is the first in the audit log";
         }
         if (!AuditLogHashChain.verify(previousHash, entry)) {
             return "entry " + entry.number() + " was modified: its hash does not match its contents";

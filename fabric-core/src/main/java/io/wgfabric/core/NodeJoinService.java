@@ -54,7 +54,6 @@ import org.jspecify.annotations.Nullable;
 public final class NodeJoinService {
     private static final Logger LOGGER = System.getLogger(NodeJoinService.class.getName());
 
-    /** How often to check whether a node is offline. A joining node waits for that before replacing it. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     private static final Duration REPLACEMENT_TIMEOUT = NodePresenceTracker.OFFLINE_AFTER.plusSeconds(2);

@@ -55,9 +55,9 @@ public final class Tenant {
         List<String> tags = Objects.requireNonNullElse(spec.tags(), List.of());
         if (!spec.role().equals(Role.PEER.text())
                 || tags.stream().anyMatch(t -> t.startsWith(TenantHandler.TAG_PREFIX))) {
-            throw new IllegalArgumentException("a tenant's join token must have the role 'peer'"
-                    + " and no tag starting with '" + TenantHandler.TAG_PREFIX + "';"
-                    + " the tenant's own tag is added automatically");
+            throw new IllegalArgumentException("a tenant's join token must have the role 'peer'."
+                    + " Its tags must not start with '" + TenantHandler.TAG_PREFIX + "',"
+                    + " because the tenant's tag is added automatically");
         }
         return fabric.freshView()
                 .thenCompose(view -> TenantHandler.hasTenant(view.cluster().orElseThrow(), tag)

@@ -39,7 +39,6 @@ class AuditVerifierTest {
         entries = embedded.fabric().view().routineAudit();
     }
 
-    /** Verifies the entries as a chain in list order and returns the first error, or null. */
     private static @Nullable String firstError(Bytes start, List<AuditEntry> list) {
         AuditVerifier verifier = new AuditVerifier();
         Bytes previousHash = start;

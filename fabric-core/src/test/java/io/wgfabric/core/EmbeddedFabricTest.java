@@ -226,8 +226,8 @@ class EmbeddedFabricTest {
     }
 
     /**
-     * Tests that key rotation waits only once for a lagging node. A malicious node that never confirms new keys must
-     * not delay every phase of every rotation.
+     * Tests that an unresponsive node delays only one phase of a key rotation. A malicious node that never confirms new
+     * keys must not delay every phase of every rotation.
      */
     @Test
     void rotationWaitsOnlyOnceForStraggler() {

@@ -73,7 +73,10 @@ public final class JGroupsLog implements ReplicatedLog {
         node.start(new JGroupsStateMachineAdapter(stateMachine));
     }
 
-    /** Returns the JGroups channel for a {@code RaftHandle}. The log connects it on start and closes it on close. */
+    /**
+     * Returns this log's JGroups channel. Use it to create a jgroups-raft {@code RaftHandle}. The log connects the
+     * channel on start and closes it on close.
+     */
     public JChannel channel() {
         return node.channel();
     }
@@ -191,9 +194,9 @@ public final class JGroupsLog implements ReplicatedLog {
         }
 
         /**
-         * Sets the cluster's disaster recovery counter (epoch). It is 1 by default, and each recovery increments it.
-         * Members in different epochs never connect, which fences off members that a recovery left behind. The data
-         * directory is tied to the cluster name and member ID, not to the epoch.
+         * Sets the cluster's epoch, a number that increases with each restore from a backup. It is 1 by default, and
+         * any disaster recovery increments it. Members in different epochs never connect, which fences off members that
+         * a recovery left behind. The data directory is tied to the cluster name and member ID, not to the epoch.
          */
         public Builder epoch(long value) {
             if (value < 1) {

@@ -60,7 +60,7 @@ final class ClusterDiscovery {
     private static final int READ_TIMEOUT_MILLIS = 5_000;
 
     /**
-     * A new manager's request for a join token. A manager sends it to another if its own data directory is empty.
+     * A new manager's request to find an existing cluster. The sender has no data and needs a join token.
      *
      * @param api {@code HOST:PORT} of the requester
      * @param replaces the manager whose data directory the requester has lost, as named by an earlier response
@@ -93,7 +93,7 @@ final class ClusterDiscovery {
                 .derive("discovery");
     }
 
-    /** Asks another manager for a join token. Blocks for at most a few seconds. */
+    /** Asks another manager whether it belongs to a cluster. Blocks for at most a few seconds. */
     DiscoveryResponse query(HostPort member, String name, HostPort self) throws IOException {
         DiscoveryResponse response = query(member, newRequest(name, self, null));
         NodeId predecessor = response.predecessor();
@@ -129,7 +129,7 @@ final class ClusterDiscovery {
                     + Json.mapper().readValue(body, ProblemDetails.class).detail());
         } catch (CryptoException | JacksonException e) {
             throw new IOException(
-                    member + " sent an invalid discovery response: check that it mounts the manager handler at "
+                    member + " sent an invalid discovery response: check that it serves the manager API under "
                             + RequestHandler.API_PREFIX,
                     e);
         }
@@ -154,7 +154,7 @@ final class ClusterDiscovery {
         return connection;
     }
 
-    /** Answers a discovery request before this manager has joined a cluster. */
+    /** Tells another manager that this manager has no cluster yet. */
     CompletionStage<RestResponse> handle(byte[] body, List<String> members) {
         return respond(body, request -> CompletableFuture.completedFuture(new DiscoveryResponse(members, null, null)));
     }

@@ -93,7 +93,7 @@ public final class EmbeddedManager implements AutoCloseable {
     private volatile @Nullable RestService service;
     private volatile @Nullable EmbeddedFabric fabric;
 
-    /** Whether this manager has yet to start creating or joining a cluster. */
+    /** Whether this manager is still looking for a cluster. False once it starts to create or join one. */
     private volatile boolean uninitialized;
 
     private volatile boolean closed;
@@ -271,8 +271,8 @@ public final class EmbeddedManager implements AutoCloseable {
         throw new IOException(
                 problems.isEmpty()
                         ? "waiting for " + members.get(0) + " to bootstrap the cluster"
-                        : "cannot join or create a cluster yet: no other configured manager has offered a join token,"
-                                + " and creating a cluster requires all of them to agree; "
+                        : "found no cluster to join, and cannot create one until all configured managers"
+                                + " respond with the same member list: "
                                 + String.join("; ", problems));
     }
 
@@ -384,7 +384,7 @@ public final class EmbeddedManager implements AutoCloseable {
             return this;
         }
 
-        /** Sets the listen address of the application's server. Defaults to all interfaces and the member's port. */
+        /** Sets the embedding application's HTTP listen address. Defaults to all interfaces and the member's port. */
         public Builder bind(InetSocketAddress address) {
             bind = address;
             return this;

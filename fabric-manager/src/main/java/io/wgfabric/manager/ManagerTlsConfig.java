@@ -77,7 +77,7 @@ public final class ManagerTlsConfig {
         activeCertificate = placeholder;
     }
 
-    /** Returns whether the client's SNI names a host other than the manager's (RFC 6066 section 3). */
+    /** Returns whether a TLS handshake is meant for the embedding application. See RFC 6066 section 3 (SNI). */
     private boolean isForApplication(@Nullable SSLSession handshake) {
         return handshake instanceof ExtendedSSLSession session
                 && session.getRequestedServerNames().stream()

@@ -209,7 +209,6 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         }
     }
 
-    /** Returns the consecutive address and MTU changes for one interface, beginning at {@code start}. */
     private static List<WireGuardChange.LinkChange> consecutiveLinkSettings(List<WireGuardChange> changes, int start) {
         int slot = changes.get(start).slot();
         return changes.subList(start, changes.size()).stream()

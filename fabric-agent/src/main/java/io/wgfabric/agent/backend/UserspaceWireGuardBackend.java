@@ -245,8 +245,8 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         try {
             int errno = UapiCodec.errno(socket(name).request(request));
             if (errno != 0) {
-                throw new NetworkConfigException(
-                        "the WireGuard process of " + name + " rejected the configuration (errno " + errno + ")");
+                throw new NetworkConfigException("the userspace WireGuard process for interface " + name
+                        + " rejected the configuration (errno " + errno + ")");
             }
         } finally {
             Arrays.fill(request, (byte) 0);

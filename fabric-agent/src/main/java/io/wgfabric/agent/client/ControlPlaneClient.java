@@ -38,7 +38,6 @@ public final class ControlPlaneClient {
     /** How long a call is retried while managers are temporarily unable to commit. Longer than an election takes. */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(6);
 
-    /** The time limit for retries in {@link #callWithLongRetry}. Nothing repeats such a call later. */
     private static final Duration LONG_RETRY_TIMEOUT = Duration.ofMinutes(1);
 
     /**
@@ -54,7 +53,6 @@ public final class ControlPlaneClient {
     private final ManagerAddressList managers;
     private volatile HttpClientPool clients;
 
-    /** The {@link System#nanoTime} of the last manager connection timeout. Null if there was none. */
     private volatile @Nullable Long slowSince;
 
     private final @Nullable String bearer;
@@ -63,7 +61,6 @@ public final class ControlPlaneClient {
     /** The manager that served the latest {@link #openStream}, or empty before the first call. */
     private volatile String streamManager = "";
 
-    /** An offset into the list of fallback managers. Each failure in {@link #sendToSecondary} increments it. */
     private final AtomicInteger secondaryFailures = new AtomicInteger();
 
     /**
@@ -82,7 +79,7 @@ public final class ControlPlaneClient {
         this.bearer = bearer;
     }
 
-    /** Returns a client for a single manager. It keeps presenting the current certificate. */
+    /** Shorthand for {@link #forManagers(List)} with one address. The current certificate is still used. */
     public ControlPlaneClient forManagers(String manager) {
         return forManagers(List.of(manager));
     }
@@ -138,11 +135,12 @@ public final class ControlPlaneClient {
     }
 
     /**
-     * Sends a request, trying each manager until one returns a definite result. All attempts carry the same request ID.
+     * Sends an HTTP request with failover between managers. It stops at the first success or rejection. All attempts
+     * carry the same request ID.
      *
      * @param responseType the response type; {@code String} for the raw text, {@code Void} for none
-     * @throws ControlPlaneException if a manager rejects the request, there is no quorum, no manager can commit within 6 s,
-     *     or no manager accepts a connection (the second attempt waits 8 s for each)
+     * @throws ControlPlaneException if a manager rejects the request, there is no quorum, no manager can commit within
+     *     6 s, or no manager accepts a connection (the second attempt waits 8 s for each)
      */
     public <T> T call(String method, String path, @Nullable Object body, Class<T> responseType, String requestId) {
         return call(method, path, body, responseType, requestId, RESPONSE_TIMEOUT, RETRY_TIMEOUT);

@@ -127,7 +127,7 @@ public final class ControlPlaneException extends RuntimeException {
         return root.getMessage() == null ? "" : root.getMessage();
     }
 
-    /** Returns a copy of this exception with the request ID that the managers recorded. */
+    /** Returns a copy of this exception with the given request ID. Pass the ID as the managers record it. */
     public ControlPlaneException withRequestId(RequestId requestId) {
         return new ControlPlaneException(this, requestId);
     }

@@ -9,7 +9,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds two HTTP clients for requests to managers. One has a short connect timeout, the other a long one. Both are
+ * Provides the HTTP clients for requests to managers. One has a short connect timeout, the other a long one. Both are
  * created on first use, because each has its own threads. Thread-safe.
  */
 public final class HttpClientPool {

@@ -37,10 +37,7 @@ final class ManagerAddressList {
         return underlay;
     }
 
-    /**
-     * Replaces the managers' underlay addresses. The manager that responded most recently stays at the front. Ignores
-     * an empty list.
-     */
+    /** Sets the manager addresses to use outside the WireGuard tunnel. The last to respond stays first. */
     synchronized void setUnderlay(List<String> managers) {
         if (!managers.isEmpty() && !managers.equals(underlay)) {
             String preferred = underlay.get(0);

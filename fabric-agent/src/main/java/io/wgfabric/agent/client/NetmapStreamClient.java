@@ -252,7 +252,7 @@ public final class NetmapStreamClient implements AutoCloseable {
                 stream.close();
             }
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "Failed to close the watch stream: {0}", e.getMessage());
+            LOGGER.log(Level.DEBUG, "Failed to close the update stream from the manager: {0}", e.getMessage());
         }
     }
 

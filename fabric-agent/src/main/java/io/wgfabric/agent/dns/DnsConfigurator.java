@@ -121,7 +121,8 @@ public final class DnsConfigurator {
                 deviceServer =
                         new DnsServer(new Endpoint(address, DNS_PORT), () -> Objects.requireNonNull(deviceConfig));
             } catch (IOException e) {
-                String message = "Cannot serve DNS to devices on " + address + ", port 53: " + e.getMessage();
+                String message = "Cannot start the DNS server for agentless devices (address " + address
+                        + ", port 53): " + e.getMessage();
                 LOGGER.log(message.equals(lastDeviceError) ? Level.DEBUG : Level.WARNING, message);
                 lastDeviceError = message;
             }

@@ -46,10 +46,7 @@ final class DnsResolver {
 
     private final Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
 
-    /**
-     * A cache of the hub nodes' responses to forwarded DNS queries. It holds the last response to each query, oldest
-     * first. Used while no hub responds (RFC 8767).
-     */
+    /** Past DNS responses to serve when no upstream server answers (RFC 8767). Ordered oldest first. */
     private final Map<Record, Message> staleCache = new LinkedHashMap<>();
 
     private @Nullable Netmap zoneNetmap;

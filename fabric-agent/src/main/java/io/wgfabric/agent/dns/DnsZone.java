@@ -135,10 +135,7 @@ final class DnsZone {
                 .orElse(List.of());
     }
 
-    /**
-     * Returns the DNS servers to ask about nodes missing from this node's netmap. They run on the hubs of a
-     * hub-and-spoke topology. Empty except on a spoke.
-     */
+    /** Returns the DNS endpoints of the hubs in a hub-and-spoke network. Spokes ask them about unknown nodes. */
     List<Endpoint> hubs() {
         return netmap.spoke() == null
                 ? List.of()

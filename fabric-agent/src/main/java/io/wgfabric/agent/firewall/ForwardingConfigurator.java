@@ -128,7 +128,7 @@ public final class ForwardingConfigurator {
         return interfaces.stream().anyMatch(name -> rules.contains('"' + name + '"')) ? rules : "";
     }
 
-    /** Returns the IP families for which an agent enabled forwarding. Checks both disk and nftables rules. */
+    /** Returns the IP families for which this agent has enabled forwarding. Includes earlier runs. */
     private Set<String> loadEnabledFamilies(String installedRules) throws IOException {
         Set<String> families = new TreeSet<>(store.enabledFamilies());
         Stream.of("ipv4", "ipv6")

@@ -91,7 +91,7 @@ public final class NftablesFirewall {
         return error;
     }
 
-    /** Installs an nftables table without monitoring it. Use this only for rules that may be missing for a minute. */
+    /** Installs an nftables table without watching for its deletion. Its rules may be missing for a minute. */
     String applyUnmonitored(String table, String rules) {
         if (!isInstalled()) {
             return "nft is not installed (package nftables)";

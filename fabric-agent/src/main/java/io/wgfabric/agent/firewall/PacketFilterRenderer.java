@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * port ranges overlap. Each instance renders once.
  */
 final class PacketFilterRenderer {
-    /** Accepts the pings with which nodes probe paths. Java falls back to the TCP echo port without ICMP access. */
+    /** The nftables rules that allow pings. Java pings TCP port 7 when it cannot use ICMP. */
     private static final String ECHO_RULES = """
                 icmp type echo-request accept
                 icmpv6 type echo-request accept

@@ -50,7 +50,7 @@ public record NodeMetrics(
                         + "cluster is recovered or restored from a backup",
                 applied.epoch());
         long revision = applied.revision().number();
-        out.gauge("netmap_revision", "Revision of the applied netmap", revision);
+        out.gauge("netmap_revision", "Revision of the network configuration that this node has applied", revision);
         out.timestamp("netmap_received", "Unix time at which the latest netmap was received", netmapReceivedAt);
         out.counter(
                 "netmap_rejections_total", "Total netmaps rejected because they failed verification", rejectedNetmaps);

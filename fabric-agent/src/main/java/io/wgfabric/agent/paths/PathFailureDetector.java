@@ -59,7 +59,6 @@ final class PathFailureDetector {
         lastUpdate = now;
     }
 
-    /** Takes in the peer's current WireGuard byte counters and its number of consecutive lost pings. */
     void update(long newReceived, long newSent, int lostPings, Instant now) {
         boolean first = received == 0 && sent == 0;
         long elapsed = Duration.between(lastUpdate, now).toMillis();

@@ -41,8 +41,8 @@ public final class PeerPathChangeNotifier implements AutoCloseable {
     private @Nullable Address boundAddress;
 
     /**
-     * Returns the peers that stopped using their direct path to this node. Covers the announcements received since the
-     * last call. Listens on the given address.
+     * Reads pending notifications that a peer has switched away from its direct connection. Returns the senders since
+     * the last call. Listens on the given address.
      */
     public Set<Address> receiveLeaves(Address localAddress) {
         Set<Address> senders = new TreeSet<>();
@@ -65,7 +65,7 @@ public final class PeerPathChangeNotifier implements AutoCloseable {
         return senders;
     }
 
-    /** Notifies peers that this node is abandoning its direct path to them. Call it before the paths are removed. */
+    /** Notifies peers that this node is closing its direct connections to them. Call it before closing them. */
     public void sendLeave(Collection<Address> nodes) {
         send(LEAVE, nodes);
     }

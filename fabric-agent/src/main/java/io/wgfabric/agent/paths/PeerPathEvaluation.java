@@ -348,7 +348,7 @@ final class PeerPathEvaluation {
                 : new PeerPath.Direct(null, false, 0);
     }
 
-    /** Returns the time elapsed in the current retry interval for NAT hole punching with the peer. */
+    /** Returns the time since the last scheduled NAT hole punching attempt. Both nodes share the schedule. */
     private Duration sinceRetryWindow(Member peer, PeerPathState state) {
         boolean independent = hasEndpointIndependentMapping(self) && hasEndpointIndependentMapping(peer);
         boolean recentlyLost = state.lostAt != null && now.isBefore(state.lostAt.plus(FAST_RETRY_PERIOD));
@@ -364,10 +364,6 @@ final class PeerPathEvaluation {
         return reflexive == null || reflexive.independent();
     }
 
-    /**
-     * Returns whether a peer counts as connected. That requires a live direct session, unless a hub relays between the
-     * two nodes.
-     */
     boolean isConnected(Member peer, @Nullable PeerPath path) {
         SessionState session = sessions.get(peer.id());
         return (isSpoke && !peer.isHub()) || (path instanceof PeerPath.Direct && session != null && session.live());

@@ -28,13 +28,9 @@ public final class PingProber implements AutoCloseable {
 
     static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /**
-     * The initial ping timeout for a node that has stopped responding. It applies to the first two pings. It doubles
-     * with each further ping.
-     */
+    /** The minimum ping timeout for an unresponsive node. */
     static final Duration MIN_SUSPECT_TIMEOUT = Duration.ofMillis(400);
 
-    /** The upper limit on the timeout of the first pings to an unresponsive node. It applies even on slow links. */
     private static final Duration MAX_INITIAL_TIMEOUT = Duration.ofMillis(800);
 
     /** The number of pings sent to an unexpectedly silent node, and the time of the last one. */

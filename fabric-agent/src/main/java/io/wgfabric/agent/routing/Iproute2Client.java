@@ -194,8 +194,8 @@ public final class Iproute2Client {
     }
 
     /**
-     * Sets the reverse path filter to loose mode. While a peer migrates between interfaces, its packets arrive on one
-     * that the route to their source does not use.
+     * Enables loose reverse path filtering on the named interface. While a peer migrates between interfaces, its
+     * packets arrive on one that the route to their source does not use.
      */
     public void setLooseRpFilter(String name) {
         ProcessRunner.Result result = runner.run("sh", "-c", LOOSE_RP_FILTER_SCRIPT, name);

@@ -14,7 +14,7 @@ public final class LinkStateCache {
     /** The maximum age of the cached interface state, in case {@link LinkMonitor} misses a change. */
     public static final long MAX_AGE_NANOS = Duration.ofMinutes(5).toNanos();
 
-    /** Delays starting {@link LinkMonitor} until this many cache lookups. Short CLI commands make fewer. */
+    /** The number of cache reads at which {@link LinkMonitor} starts. Short CLI commands make fewer reads. */
     private static final int READS_BEFORE_MONITORING = 3;
 
     private final Iproute2Client iproute;

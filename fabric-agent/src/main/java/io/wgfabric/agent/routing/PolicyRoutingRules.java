@@ -86,7 +86,7 @@ public final class PolicyRoutingRules {
             PREF_EXIT_LOOKUP,
             PREF_EXIT_END);
 
-    /** The command suffix for an unreachable route. Its metric ranks it below the routes of both interfaces. */
+    /** The {@code ip route} options for an unreachable route. The high metric lets WireGuard routes win. */
     private static final String UNREACHABLE_SUFFIX = " metric 20000 proto kernel table ";
 
     private static final Pattern RULE = Pattern.compile("^(\\d+):\\s+(.*?)(?: \\[unresolved])?$");

@@ -42,7 +42,7 @@ public final class SystemEventMonitor {
         this.listener = listener;
     }
 
-    /** Returns the shell process that runs the command, or null if it is not running. */
+    /** Returns the monitoring subprocess, or null if it is not running. It is a wrapper shell. */
     public @Nullable Process running() {
         Process current = process;
         return current != null && current.isAlive() ? current : null;

@@ -92,10 +92,6 @@ public final class AttachedSubnets {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /**
-     * Returns log messages about address conflicts that have appeared or been resolved. A conflict is an overlap
-     * between an address pool and a local subnet.
-     */
     static List<String> describeChanges(List<PoolOverlap> before, List<PoolOverlap> after) {
         List<String> lines = new ArrayList<>();
         for (PoolOverlap overlap : after) {

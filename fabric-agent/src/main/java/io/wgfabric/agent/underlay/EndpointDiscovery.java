@@ -33,7 +33,7 @@ public final class EndpointDiscovery {
         observations.put(manager, endpoint);
     }
 
-    /** Discards the answers from managers that are not in the given list. */
+    /** Forgets the endpoints reported by any manager that is not in the given list. */
     public void retain(List<String> managers) {
         observations.keySet().retainAll(managers);
     }

@@ -71,10 +71,7 @@ public final class LocalNetworkMonitor {
         overlaps = current;
     }
 
-    /**
-     * Returns whether the WireGuard interface is a network device on this host. False if the tunnel runs inside the
-     * application.
-     */
+    /** Returns whether the OS has a network interface for the tunnel. False for an in-process tunnel. */
     public boolean hasHostInterface() {
         return interfaceName != null && Files.exists(IPV4_SYSCTL.resolve(interfaceName));
     }

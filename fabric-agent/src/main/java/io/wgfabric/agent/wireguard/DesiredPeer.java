@@ -40,7 +40,7 @@ public record DesiredPeer(
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
         if (slot != ObservedWireGuardState.MAIN && slot != ObservedWireGuardState.SPARE) {
             throw new IllegalArgumentException(
-                    "interface slot must be 0 or 1 (the main or the spare WireGuard interface), got " + slot);
+                    "WireGuard interface index must be 0 (main) or 1 (used during key rotation), got " + slot);
         }
         if (slot == ObservedWireGuardState.SPARE && spareKey == null) {
             throw new IllegalArgumentException("node " + nodeId

@@ -14,7 +14,7 @@ public record InterfaceKeyAndPort(PrivateKey privateKey, int listenPort, boolean
         }
     }
 
-    /** Creates settings that replace the private key only once no peer uses the old key. */
+    /** Creates an instance with {@code force} set to false. A key change then waits until the old key is unused. */
     public InterfaceKeyAndPort(PrivateKey privateKey, int listenPort) {
         this(privateKey, listenPort, false);
     }

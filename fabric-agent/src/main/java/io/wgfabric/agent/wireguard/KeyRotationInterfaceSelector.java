@@ -90,10 +90,6 @@ final class KeyRotationInterfaceSelector {
         return entry != null && entry.isLive(now);
     }
 
-    /**
-     * Returns whether the peer can be configured on the given interface. Either its PSK is known, or its existing entry
-     * can be kept.
-     */
     private boolean isConfigurable(DesiredPeer peer, int slot) {
         PublicKey key = peer.key(slot);
         ObservedPeer entry = key == null ? null : actual.slot(slot).peers().get(key);
@@ -110,18 +106,12 @@ final class KeyRotationInterfaceSelector {
                 : isConfigurable(peer, slot) && hasLiveSession(peer.key(slot), slot);
     }
 
-    /**
-     * Returns whether a peer still needs the given WireGuard interface. This applies to peers that are moving to the
-     * node's other interface.
-     */
+    /** Returns whether any peer has yet to migrate off the given WireGuard interface. */
     boolean isStillInUse(int slot) {
         return stillInUse[slot];
     }
 
-    /**
-     * Returns the IDs of the peers that still await a handshake. Only a handshake on the WireGuard interface that the
-     * peer should use counts.
-     */
+    /** Returns the IDs of the peers that have no WireGuard session on their target interface yet. */
     Set<String> pendingPeers() {
         return Collections.unmodifiableSet(pendingPeers);
     }

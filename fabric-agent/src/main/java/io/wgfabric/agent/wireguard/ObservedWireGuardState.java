@@ -5,7 +5,7 @@ import java.util.Set;
 
 /** The observed state of this node's WireGuard interfaces. The spare exists only during a key rotation. */
 public record ObservedWireGuardState(ObservedInterface main, ObservedInterface spare) {
-    /** Identifies the node's permanent WireGuard interface. It carries all traffic except during key rotations. */
+    /** The index of the node's main WireGuard interface. It carries all traffic except during key rotations. */
     public static final int MAIN = 0;
 
     /** The index of the node's second (spare) WireGuard interface. It exists only during a key rotation. */

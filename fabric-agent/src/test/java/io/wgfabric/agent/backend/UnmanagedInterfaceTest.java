@@ -67,10 +67,7 @@ class UnmanagedInterfaceTest {
         }
     }
 
-    /**
-     * Tests that an interface name used in another network namespace is detected. By default, userspace WireGuard
-     * shares one socket directory across all namespaces.
-     */
+    /** Tests that userspace WireGuard interface names must be unique per host. Namespaces share the sockets. */
     @Test
     void detectsNameConflictAcrossNamespacesBeforeJoin() {
         try (WireGuardTestbed testbed = WireGuardTestbed.open()) {

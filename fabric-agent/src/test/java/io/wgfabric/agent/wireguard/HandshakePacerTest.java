@@ -51,7 +51,6 @@ class HandshakePacerTest {
         return retriesAt(initiator, handshake, handshake, millis);
     }
 
-    /** Returns the number of handshake retries at a given time. The time is {@code millis} after the test's start. */
     private int retriesAt(
             boolean initiator, @Nullable Instant handshake, @Nullable Instant laterHandshake, long millis) {
         List<WireGuardChange> changes = pacer.retry(

@@ -370,7 +370,6 @@ class ReconcilerPropertyTest {
             }
         }
 
-        /** Changes the actual state as another program or a crash might. */
         private void injectExternalChange() {
             int slot = random.nextInt(2);
             if (!backend.read().slot(slot).exists()) {

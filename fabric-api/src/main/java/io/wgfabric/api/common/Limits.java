@@ -39,10 +39,7 @@ public final class Limits {
     public static final int MAX_REMOVED_MANAGERS = 1_000;
     /** The maximum number of audit entries in the state. Older entries survive only in exports. */
     public static final int MAX_AUDIT_ENTRIES = 10_000;
-    /**
-     * The maximum number of audit log entries kept for non-administrative changes. These changes are automatic or made
-     * by nodes themselves.
-     */
+    /** The maximum number of audit log entries kept for automatic or node-initiated changes. */
     public static final int MAX_ROUTINE_AUDIT_ENTRIES = 2_000;
     /** The delay before the address of a removed node can be allocated to another node. */
     public static final Duration ADDRESS_COOL_DOWN = Duration.ofHours(1);
@@ -61,10 +58,7 @@ public final class Limits {
 
     /** The maximum number of address reservations in a cluster. */
     public static final int MAX_RESERVATIONS = 100_000;
-    /**
-     * The size limit for the backlog of released IP addresses. Above it, released addresses are allocated in preference
-     * to never-used ones.
-     */
+    /** The number of released IP addresses above which they are reused before any new address is allocated. */
     public static final int ADDRESS_REUSE_THRESHOLD = 100_000;
     /** The maximum number of subnet routes that a node can advertise. */
     public static final int MAX_ROUTES = 16;
@@ -82,7 +76,7 @@ public final class Limits {
     public static final int MAX_POLICY_RULES = 1_000;
     /** The maximum number of tests (assertions about allowed and denied traffic) in an access policy. */
     public static final int MAX_POLICY_TESTS = 200;
-    /** The maximum number of sources and destinations in an access policy's rules. Groups are expanded first. */
+    /** The maximum total number of sources and destinations in an access policy. Groups are expanded first. */
     public static final int MAX_POLICY_SELECTORS = 10_000;
     /** The maximum number of retained access policy versions, including the active one. */
     public static final int MAX_POLICY_VERSIONS = 10;
@@ -90,7 +84,7 @@ public final class Limits {
     /** The maximum number of custom DNS records. */
     public static final int MAX_DNS_RECORDS = 1_000;
 
-    /** The maximum number of private DNS domains for which queries can be forwarded. */
+    /** The maximum number of DNS forwarding rules. Each names the upstream servers for one private domain. */
     public static final int MAX_DNS_UPSTREAMS = 16;
 
     /** The maximum number of agentless devices in a cluster. Every gateway has a WireGuard peer entry for each. */
@@ -99,7 +93,7 @@ public final class Limits {
     /** The maximum number of gateways, the nodes through which WireGuard clients without an agent connect. */
     public static final int MAX_GATEWAYS = 16;
 
-    /** The maximum time to live of a device (a WireGuard client without an agent). */
+    /** The longest configurable expiry period for an agentless WireGuard client, such as a phone. */
     public static final Duration MAX_DEVICE_TTL = Duration.ofDays(3660);
 
     private Limits() {}

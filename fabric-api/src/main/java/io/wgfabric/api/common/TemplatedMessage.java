@@ -24,7 +24,7 @@ public final class TemplatedMessage {
         return new TemplatedMessage(template, Arrays.stream(arguments).toList());
     }
 
-    /** Formats this message after passing its template through {@code wording}. Nested messages are treated alike. */
+    /** Formats this message as text. {@code wording} first rewrites each format string, including nested ones. */
     public String render(UnaryOperator<String> wording) {
         Object[] values = arguments.stream()
                 .map(argument -> argument instanceof TemplatedMessage nested ? nested.render(wording) : argument)

@@ -109,7 +109,7 @@ public final class Address implements Comparable<Address> {
         return step(1, (byte) 0);
     }
 
-    /** Returns the previous address, wrapping around at the start of the address family. */
+    /** Returns this IP address minus one. The all-zeros address wraps around to the highest address. */
     public Address previous() {
         return step(-1, (byte) -1);
     }

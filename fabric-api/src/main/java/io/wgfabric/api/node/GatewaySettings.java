@@ -21,10 +21,7 @@ public record GatewaySettings(PublicKey key, String host, int port, List<Address
     /** The default UDP port on which gateway nodes listen for WireGuard clients that have no agent. */
     public static final int DEFAULT_PORT = 51_822;
 
-    /**
-     * The placeholder name used for an internal IP address reservation. No node can use it. The reservation holds the
-     * overlay addresses that all gateways share.
-     */
+    /** The node name under which the gateways' shared IP addresses are reserved. No real node can use it. */
     public static final NodeName RESERVED_NAME = new NodeName("fabric-gateways");
 
     /** The host syntax that all WireGuard clients accept. Android rejects underscores. */

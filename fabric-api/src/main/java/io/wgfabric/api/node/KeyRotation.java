@@ -40,7 +40,7 @@ public record KeyRotation(Phase phase, Instant began, Revision since) {
         return phase == Phase.MOVE_OUT || phase == Phase.REKEY_MAIN;
     }
 
-    /** Returns whether other nodes currently need their second (spare) WireGuard interface for this rotation. */
+    /** Returns whether this key rotation currently uses a second WireGuard interface. Peers then need one too. */
     public boolean usesSpare() {
         return isOnSpare() || phase == Phase.MOVE_BACK;
     }

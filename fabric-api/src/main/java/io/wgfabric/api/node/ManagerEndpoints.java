@@ -40,12 +40,12 @@ public record ManagerEndpoints(
         }
     }
 
-    /** Creates the endpoints of a manager that supports only the first release's commands. */
+    /** Creates an instance from the two addresses alone. It has feature level 1 and no encryption key. */
     public ManagerEndpoints(String api, String replication) {
         this(api, replication, null, null);
     }
 
-    /** Returns the highest feature level (compatibility version) that the manager's software supports. */
+    /** Returns the highest feature level (cluster protocol version) that the manager's software supports. */
     public int maxFeatureLevel() {
         return level == null ? 1 : level;
     }

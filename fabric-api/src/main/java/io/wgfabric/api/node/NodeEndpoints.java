@@ -57,7 +57,7 @@ public record NodeEndpoints(
         this(addresses, mainPort, sparePort, null);
     }
 
-    /** Returns the minimum cluster feature level (compatibility version) needed to store these endpoints. */
+    /** Returns the minimum feature level (cluster protocol version) needed to store these endpoints. */
     public int requiredFeatureLevel() {
         return reflexive == null ? 1 : 2;
     }

@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The public keys of a node's two WireGuard interfaces. The spare interface carries traffic during key rotation. An
- * agent's two keys differ; a device has the same key in both slots.
+ * A node's WireGuard public keys. Each belongs to one interface; the spare interface carries traffic during key
+ * rotation. An agent's two keys differ; a device has the same key in both slots.
  *
  * @param mainGeneration the PSK generation of the main key (see {@code PresharedKeyState}); null for no PSK
  * @param spareGeneration the PSK generation of the spare key; null for no PSK
@@ -27,13 +27,13 @@ public record NodePublicKeys(
         }
     }
 
-    /** Creates node keys that are used without a pre-shared key (PSK). */
+    /** Creates an instance for a node that uses no WireGuard pre-shared keys. */
     public NodePublicKeys(PublicKey main, PublicKey spare) {
         this(main, spare, null, null);
     }
 
     /**
-     * Checks that an agent with the given role can use these keys.
+     * Validates the role and keys of a node that runs an agent.
      *
      * @throws IllegalArgumentException if the role is {@link Role#DEVICE} or the two keys are equal
      */

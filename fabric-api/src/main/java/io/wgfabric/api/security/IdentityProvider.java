@@ -52,10 +52,13 @@ public record IdentityProvider(
             throw new IllegalArgumentException(
                     "invalid issuer: expected an HTTPS URL such as https://id.example.net/realms/staff");
         }
-        if (!scopes.contains("openid") || roles.isEmpty() || scopes.size() + roles.size() > MAX_ITEMS) {
+        if (!scopes.contains("openid") || roles.isEmpty()) {
             throw new IllegalArgumentException(
-                    "identity provider needs the openid scope and at least one group mapped to a role; at most "
-                            + MAX_ITEMS + " scopes and roles are allowed in total");
+                    "identity provider needs the openid scope and at least one group mapped to a role");
+        }
+        if (scopes.size() + roles.size() > MAX_ITEMS) {
+            throw new IllegalArgumentException(
+                    "identity provider has too many scopes and group mappings; the combined limit is " + MAX_ITEMS);
         }
         boolean printable = Stream.of(List.of(client, groupsClaim), scopes, roles.keySet())
                 .flatMap(Collection::stream)
@@ -68,7 +71,8 @@ public record IdentityProvider(
         }
         if (recheck.compareTo(MIN_RECHECK) < 0 || recheck.compareTo(MAX_RECHECK) > 0) {
             throw new IllegalArgumentException(
-                    "identity provider's account recheck interval must be between 5 seconds and 1 hour");
+                    "the interval for revalidating user accounts with the identity provider (recheckSeconds)"
+                            + " must be between 5 seconds and 1 hour");
         }
     }
 

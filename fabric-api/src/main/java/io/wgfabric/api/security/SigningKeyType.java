@@ -12,9 +12,9 @@ public enum SigningKeyType {
     AUTHORITY;
 
     /**
-     * Parses {@code token}, {@code config} or {@code authority}.
+     * Parses the lowercase name of a signing key type.
      *
-     * @throws IllegalArgumentException for any other text
+     * @throws IllegalArgumentException unless the text is {@code token}, {@code config} or {@code authority}
      */
     public static SigningKeyType parse(String text) {
         for (SigningKeyType key : values()) {

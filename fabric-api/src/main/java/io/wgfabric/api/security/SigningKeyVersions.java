@@ -14,14 +14,14 @@ import java.util.Objects;
  * @param since when any of these last changed
  */
 public record SigningKeyVersions(int oldest, int used, int newest, Instant since) {
-    /** The state before the first rotation of a signing key. */
+    /** The version numbers of a signing key that has never been rotated. */
     public static final SigningKeyVersions INITIAL = new SigningKeyVersions(1, 1, 1, Instant.EPOCH);
 
     public SigningKeyVersions {
         Objects.requireNonNull(since);
         if (oldest < 1 || used < oldest || newest < used || newest > oldest + 1) {
             throw new IllegalArgumentException("invalid signing key versions (oldest " + oldest + ", active " + used
-                    + ", newest " + newest + "): they must be positive, in that order, and at most 1 apart");
+                    + ", newest " + newest + "): expected 1 <= oldest <= active <= newest <= oldest + 1");
         }
     }
 

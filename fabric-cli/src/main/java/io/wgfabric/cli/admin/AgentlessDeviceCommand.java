@@ -189,8 +189,9 @@ public final class AgentlessDeviceCommand {
             List<String> extensions = WireGuardClientConfigWriter.extensions(platform);
             if (outputFile == null) {
                 if (extensions.size() > 1) {
-                    throw new IllegalArgumentException("the configuration for this --platform consists of two files;"
-                            + " name the first with --out, e.g. --out fabric" + extensions.get(0));
+                    throw new IllegalArgumentException("this --platform needs two configuration files, so --out is"
+                            + " required, e.g. --out fabric" + extensions.get(0)
+                            + " (the second file is written next to it)");
                 }
                 return List.of();
             }
@@ -280,8 +281,8 @@ public final class AgentlessDeviceCommand {
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
                 arity = "0..*",
-                description =
-                        "Nodes that agentless WireGuard clients connect to, or 'none'. Replaces the current gateways.")
+                description = "Nodes to use as gateways for agentless WireGuard clients, or 'none'."
+                        + " Replaces the current list.")
         private @Nullable List<String> nodes;
 
         @Option(
@@ -349,15 +350,14 @@ public final class AgentlessDeviceCommand {
         @Option(
                 names = "--gateway",
                 paramLabel = "NODE",
-                description = "Node that replaces the old WireGuard server. Repeatable. Default: the "
-                        + "current gateways (the nodes that agentless devices connect to).")
+                description = "Gateway node that takes over from the WireGuard server being imported. Repeatable."
+                        + " Default: the current gateways.")
         private @Nullable List<String> nodes;
 
         @Option(
                 names = "--host",
                 paramLabel = "HOST",
-                description = "Hostname or IP address to use as the Endpoint in WireGuard "
-                        + "client configurations created after the import.")
+                description = "Hostname or IP address to use as the Endpoint in new WireGuard client configurations.")
         private @Nullable String host;
 
         @Option(

@@ -109,10 +109,7 @@ public final class ApplyCommand extends AbstractApiCommand {
         }
     }
 
-    /**
-     * Checks that the caller is an admin under both the current and the new configuration. Otherwise, applying the
-     * configuration would stop midway.
-     */
+    /** Checks that the caller will remain an admin. Losing that role would leave the file half applied. */
     private void requireRetainedAdmin(ClusterConfig desired) throws IOException {
         SessionInfo session = client.api().getSignInOptions().value().session();
         String admin = Operator.AccessLevel.ADMIN.text();

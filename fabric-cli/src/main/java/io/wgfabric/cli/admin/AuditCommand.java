@@ -93,11 +93,16 @@ public final class AuditCommand extends AbstractApiCommand {
 
     @Override
     protected void run() throws IOException {
-        if (spec != null && ((cursorFile != null && !follow) || (file != null && !verify) || (verify && follow))) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "--file requires --verify, --cursor-file requires --follow, and --follow"
-                            + " cannot be combined with --verify; see 'fabric audit --help'");
+        if (spec != null) {
+            if (file != null && !verify) {
+                throw new ParameterException(spec.commandLine(), "--file requires --verify");
+            }
+            if (cursorFile != null && !follow) {
+                throw new ParameterException(spec.commandLine(), "--cursor-file requires --follow");
+            }
+            if (verify && follow) {
+                throw new ParameterException(spec.commandLine(), "--follow cannot be combined with --verify");
+            }
         }
         if (verify) {
             verify();

@@ -53,7 +53,7 @@ public final class BackupCommand implements Callable<Integer> {
         AtomicFiles.write(file, bytes);
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
         out.println("Saved a backup of cluster " + header.cluster() + " to " + file + " (" + bytes.length
-                + " bytes, state revision " + header.revision() + ", recovery epoch " + header.epoch() + ").");
+                + " bytes; state version: revision " + header.revision() + " of epoch " + header.epoch() + ").");
         out.println("State digest  " + header.digest().hex());
         out.println("Sealing key   " + header.sealedUnder());
         out.println();

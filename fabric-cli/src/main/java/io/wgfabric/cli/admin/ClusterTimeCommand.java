@@ -22,7 +22,8 @@ public final class ClusterTimeCommand {
 
     @Command(
             name = "show",
-            description = "Compare the time stored in the cluster state with the managers' clocks.",
+            description = "Compare the cluster's clock, which decides when join tokens expire, with the managers'"
+                    + " system clocks.",
             footer = "  fabric time show -o json")
     static final class ShowCommand extends AbstractApiCommand {
         @Override
@@ -45,9 +46,9 @@ public final class ClusterTimeCommand {
     @Command(
             name = "set",
             description = {
-                "Reset the time stored in the cluster state to match the managers' clocks.",
-                "If a join token or a node's quarantine (temporary isolation) has a start time in the future,"
-                        + " that time is reset to now and the duration stays the same. Requires the admin role."
+                "Reset the cluster's clock to match the managers' system clocks.",
+                "Join tokens and node quarantines that would then start in the future start now instead, and keep"
+                        + " their duration. Requires the admin role."
             },
             footer = "  fabric time set")
     static final class SetCommand extends AbstractApiCommand {

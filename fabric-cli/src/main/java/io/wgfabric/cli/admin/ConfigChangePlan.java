@@ -88,10 +88,7 @@ final class ConfigChangePlan {
         return List.copyOf(notes);
     }
 
-    /**
-     * Returns the new access policy if its tests can run before this plan is applied. Null if there is none or if node
-     * tags must change first.
-     */
+    /** Returns the new access policy for testing in advance. Null if there is none or node tags must change. */
     @Nullable AccessPolicy testablePolicy() {
         return testablePolicy;
     }
@@ -143,7 +140,7 @@ final class ConfigChangePlan {
         }
     }
 
-    /** Plans enabling or disabling a node's hub role. Hubs are added before the topology changes and removed after. */
+    /** Plans a node's role in a hub-and-spoke network. Hubs are added before a topology change, removed after. */
     private void planHub(String name, NodeConfig desired, boolean hub) {
         NodeInfo node = node(name);
         boolean manager = CurrentClusterConfig.isManager(node);

@@ -60,7 +60,8 @@ final class LoginCommand implements Callable<Integer> {
             names = "--pin",
             paramLabel = "PIN",
             description =
-                    "Cluster ID and CA fingerprint, used to verify the manager. Shown on the web UI's sign-in page.")
+                    "Cluster ID and CA fingerprint to expect from the manager (certificate pinning). Copy the value"
+                            + " from the web UI's sign-in page.")
     private @Nullable String pin;
 
     @Option(

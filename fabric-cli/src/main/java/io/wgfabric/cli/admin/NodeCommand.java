@@ -212,7 +212,7 @@ public final class NodeCommand {
 
         @Option(
                 names = "--all",
-                description = "Readmit all offline peers, so that they can renew their expired certificates.")
+                description = "Let all offline peers renew their certificates, even if these expired long ago.")
         private boolean all;
 
         @Override

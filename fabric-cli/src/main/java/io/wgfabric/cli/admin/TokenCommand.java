@@ -137,7 +137,7 @@ public final class TokenCommand {
         @Option(
                 names = "--ephemeral",
                 description =
-                        "Remove nodes that join with this token automatically once they stay offline (see --grace).")
+                        "Automatically remove nodes that joined with this token if they stay offline (see --grace).")
         private boolean ephemeral;
 
         @Option(

@@ -30,11 +30,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs an agent to build its class data sharing (CDS) archive. The agent uses a fake WireGuard backend. It has its own
- * process so that the archive holds only what agents need. {@link CdsTrainingRun} starts its manager.
+ * A sample agent workload for generating a JVM class data sharing (CDS) archive. It uses a fake WireGuard backend and
+ * its own process, so that the archive holds only what agents need. {@link CdsTrainingRun} starts its manager.
  */
 final class AgentCdsTrainingRun {
-    /** Packages in the agent JAR whose classes are loaded only with a real WireGuard backend. */
+    /** The packages whose classes must be loaded explicitly. The fake WireGuard backend does not use them. */
     private static final List<String> TUNNEL_PACKAGES = List.of(
             "io/wgfabric/agent/backend",
             "io/wgfabric/agent/firewall",
@@ -43,7 +43,7 @@ final class AgentCdsTrainingRun {
             "io/wgfabric/agent/system",
             "io/wgfabric/agent/wireguard");
 
-    /** The environment variable that holds a join token, which must be valid for two joins. */
+    /** The environment variable that holds the join token. The token must allow two uses. */
     static final String TOKEN_VARIABLE = "FABRIC_TOKEN";
 
     private static final int TIMEOUT_SECONDS = 60;
@@ -80,7 +80,7 @@ final class AgentCdsTrainingRun {
         return store;
     }
 
-    /** Exercises the APIs that a real WireGuard backend uses: subprocesses, Unix domain sockets and UDP probes. */
+    /** Loads the JDK classes for subprocesses and sockets. The fake WireGuard backend would not load them. */
     static void exerciseSystemApis() throws IOException, InterruptedException {
         Process process = new ProcessBuilder("true").start();
         process.getInputStream().readAllBytes();

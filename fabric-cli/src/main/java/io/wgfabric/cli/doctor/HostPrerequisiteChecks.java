@@ -79,10 +79,13 @@ final class HostPrerequisiteChecks {
         String missing = "kernel WireGuard is unavailable and " + capabilities.implementation() + " is not installed";
         DiagnosticResult program = capabilities.hasUserspace()
                 ? checkUserspace(capabilities)
-                : failed("wireguard", missing, "modprobe wireguard, or install the package wireguard-go");
+                : failed("wireguard", missing, "run 'modprobe wireguard', or install the package wireguard-go");
         DiagnosticResult device = capabilities.hasTun()
                 ? ok("tun", "/dev/net/tun exists")
-                : failed("tun", "/dev/net/tun is missing", "modprobe tun; for a container, --device /dev/net/tun");
+                : failed(
+                        "tun",
+                        "/dev/net/tun is missing",
+                        "run 'modprobe tun', or start the container with '--device /dev/net/tun'");
         return List.of(program, device);
     }
 
@@ -104,7 +107,8 @@ final class HostPrerequisiteChecks {
             return warning(
                     "wireguard",
                     "wireguard-go " + capabilities.version() + defect,
-                    "run 'modprobe wireguard', or install Debian 12's wireguard-go binary under the name "
+                    "run 'modprobe wireguard' to use the kernel module, or copy Debian 12's wireguard-go, which"
+                            + " does not have this bug, to /usr/local/bin/"
                             + WireGuardBackendFactory.WIREGUARD_GO_2022);
         }
         return ok("wireguard", "using " + capabilities.implementation() + " because kernel WireGuard is unavailable");

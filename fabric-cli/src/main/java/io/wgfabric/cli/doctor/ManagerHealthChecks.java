@@ -102,7 +102,7 @@ final class ManagerHealthChecks {
             return report.clockOffset().abs().compareTo(CLOCK_SKEW_LIMIT) < 0
                     ? failed(
                             "manager",
-                            message + "; clock skew between that host and this one is not the cause",
+                            message + ", although that manager's clock agrees with this host's",
                             "restart that manager to renew the certificate")
                     : failed(
                             "manager",
@@ -113,7 +113,7 @@ final class ManagerHealthChecks {
             String remedy = "check which process is using that port (" + error.getMessage() + ")";
             return failed("manager", "cannot verify that " + report.address() + " belongs to this cluster", remedy);
         }
-        String remedy = "start the manager, open the port, or remove it with 'fabric node remove'";
+        String remedy = "start the manager, open its port, or remove the manager with 'fabric node remove'";
         return failed("manager", "no response from " + report.address(), remedy);
     }
 
@@ -161,10 +161,12 @@ final class ManagerHealthChecks {
             }
         }
         if (clusterLead.compareTo(ClusterClock.MAX_SKEW) > 0) {
-            String message = "the time stored in the cluster state is " + formatSkew(clusterLead)
-                    + " ahead of the managers' clocks; until they catch up, join tokens and other time limits"
-                    + " do not expire";
-            findings.add(failed("time", message, "if the clocks are correct, run 'fabric time set'"));
+            String message = "the cluster's clock is " + formatSkew(clusterLead)
+                    + " ahead of the managers' system clocks; join tokens and other time limits do not expire"
+                    + " until the system clocks catch up";
+            String remedy = "check the managers' system clocks; if they are correct, reset the cluster's clock"
+                    + " with 'fabric time set'";
+            findings.add(failed("time", message, remedy));
         }
         return findings;
     }
@@ -264,7 +266,10 @@ final class ManagerHealthChecks {
                         : ok("node", name + " is online");
             case "pending" -> warning("node", name + " is pending approval", "fabric node approve " + name);
             case "quarantined" ->
-                failed("node", name + " is quarantined: " + cause, "once resolved, run: fabric node release " + name);
+                failed(
+                        "node",
+                        name + " is quarantined: " + cause,
+                        "fix the cause, then end the quarantine with: fabric node release " + name);
             case "suspect" -> warning("node", name + " has missed recent heartbeats", "check the node's log");
             default -> failed("node", "the managers receive no heartbeats from " + name, "start it: " + startCommand);
         };
@@ -272,7 +277,8 @@ final class ManagerHealthChecks {
 
     static DiagnosticResult unreachableThroughVpn(ManagerReport report, String tunnel) {
         String message = "no response from " + report.address() + ", which is routed through the tunnel " + tunnel;
-        String remedy = "configure the VPN on " + tunnel + " to allow traffic to the managers, or not to route it";
+        String remedy = "allow traffic to the managers in the VPN that uses " + tunnel
+                + ", or exclude their addresses from that VPN's routes";
         return failed("manager", message, remedy);
     }
 }

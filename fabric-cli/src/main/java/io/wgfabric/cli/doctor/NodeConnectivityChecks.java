@@ -67,8 +67,8 @@ final class NodeConnectivityChecks {
         String cloneRemedy = "two hosts run copies of this node's data directory, so both"
                 + " lose packets; stop the agent on one of them";
         String offlineRemedy = member.isDevice()
-                ? "turn on the tunnel in the device's WireGuard app, and open the UDP"
-                        + " port that 'fabric device gateways' shows in your firewalls"
+                ? "turn on the tunnel in the device's WireGuard app, and allow the gateway's UDP"
+                        + " port through your firewalls (see 'fabric device gateways')"
                 : "start the node's agent or check the agent's log";
         return switch (status) {
             case "online" ->

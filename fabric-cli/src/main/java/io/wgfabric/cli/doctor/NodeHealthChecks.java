@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class NodeHealthChecks {
     private static final String CERTIFICATE_CHECK = "certificate";
 
-    /** Certificate renewal is overdue when less than 1/4 of the lifetime remains. It normally happens at 1/3. */
+    /** The divisor of a certificate's lifetime that gives the warning threshold. Renewal is due with 1/3 left. */
     private static final int OVERDUE_DIVISOR = 4;
 
     /** WireGuard's overhead per packet over IPv4, in bytes: 20 for IPv4, 8 for UDP and 32 for WireGuard. */
@@ -113,8 +113,9 @@ final class NodeHealthChecks {
             return ok("port", state.interfaceName() + " is listening on " + port);
         }
         if (state.bound()) {
-            String message = port + " is in use by another process and " + state.interfaceName() + " does not exist";
-            return failed("port", message, "stop that process (ss -lunp), then run: " + startCommand);
+            String message = "WireGuard interface " + state.interfaceName()
+                    + " does not exist, and another process is using its port " + port;
+            return failed("port", message, "find that process with 'ss -lunp' and stop it, then run: " + startCommand);
         }
         String problem = state.exists()
                 ? " exists, but nothing is listening on "

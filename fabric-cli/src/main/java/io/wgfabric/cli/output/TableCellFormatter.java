@@ -35,7 +35,7 @@ public final class TableCellFormatter {
         return role.replace("mgmt", "manager");
     }
 
-    /** Translates an identifier from the JSON API, such as {@code at-rest}, to the word shown in tables. */
+    /** Returns the display name of a JSON API value. For example, {@code authority} becomes {@code ca}. */
     public static String label(String value) {
         return switch (value) {
             case "authority" -> "ca";

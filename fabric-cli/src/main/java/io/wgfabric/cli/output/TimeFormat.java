@@ -42,7 +42,7 @@ public final class TimeFormat {
         };
     }
 
-    /** Formats seconds in the syntax of {@link #parseDuration}, using the largest unit that is exact. */
+    /** Formats a duration without rounding, such as {@code 90s} or {@code 2h}. See {@link #parseDuration}. */
     public static String formatExact(long seconds) {
         return seconds % 86_400 == 0
                 ? seconds / 86_400 + "d"

@@ -80,7 +80,7 @@ public final class WatchOption {
                 : printer.render(response.json(), () -> table.apply(response.value()));
     }
 
-    /** Returns a string for detecting changes in a response. It omits volatile fields, such as traffic counters. */
+    /** Returns the response as JSON text without its constantly changing fields, such as traffic counters. */
     public static String fingerprint(JsonNode response) {
         JsonNode copy = response.deepCopy();
         if (copy instanceof ObjectNode object) {

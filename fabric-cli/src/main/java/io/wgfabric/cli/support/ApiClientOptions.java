@@ -37,7 +37,6 @@ public final class ApiClientOptions {
                     "Data directory of a manager on this host (env FABRIC_DATA). Default: " + DEFAULT_DATA_DIR + ".")
     private @Nullable Path dataDir;
 
-    /** The API client of the manager process that runs this command. Null unless the command was delegated to one. */
     private @Nullable ControlPlaneClient sharedClient;
 
     /** Sends all requests through the given client, ignoring this process's environment. */

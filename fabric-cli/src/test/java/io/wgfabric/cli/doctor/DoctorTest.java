@@ -55,7 +55,8 @@ class DoctorTest extends ClusterTestBase {
                         "port nothing is listening on " + server.settings().replicationPort()
                                 + "/tcp: start the manager: fabric server run",
                         "manager no response from 127.0.0.1:" + port
-                                + ": start the manager, open the port, or remove it with 'fabric node remove'"),
+                                + ": start the manager, open"
+                                + " its port, or remove the manager with 'fabric node remove'"),
                 failures(diagnose("m1")));
         try (ServerSocket otherProcess = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
             Thread closer = new Thread(() -> acceptAndClose(otherProcess), "another-program");

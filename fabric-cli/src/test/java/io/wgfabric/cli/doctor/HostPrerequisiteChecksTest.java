@@ -78,8 +78,9 @@ class HostPrerequisiteChecksTest {
 
         assertTrue(assertFailed(findByCheck(findings, "ip")).endsWith("install the package iproute2"));
         assertTrue(assertFailed(findByCheck(findings, "wireguard"))
-                .contains("modprobe wireguard, or install the package wireguard-go"));
-        assertTrue(assertFailed(findByCheck(findings, "tun")).startsWith("/dev/net/tun is missing: modprobe tun"));
+                .contains("run 'modprobe wireguard', or install the package wireguard-go"));
+        assertTrue(
+                assertFailed(findByCheck(findings, "tun")).startsWith("/dev/net/tun is missing: run 'modprobe tun'"));
         assertSeverity(Severity.WARNING, findByCheck(findings, "wg"));
     }
 

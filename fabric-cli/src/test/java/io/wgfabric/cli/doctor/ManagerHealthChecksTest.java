@@ -73,8 +73,8 @@ class ManagerHealthChecksTest {
 
         assertSeverity(Severity.FAILED, down);
         assertEquals(
-                "no response from m2:7443: start the manager, open the"
-                        + " port, or remove it with 'fabric node remove'",
+                "no response from m2:7443: start the manager, open"
+                        + " its port, or remove the manager with 'fabric node remove'",
                 down.summary());
         assertTrue(ManagerHealthChecks.checkReachability(failedReport(0, "untrusted", "unknown CA"))
                 .summary()
@@ -161,7 +161,8 @@ class ManagerHealthChecksTest {
                 checkNodeStatus("pending").summary());
         assertSeverity(Severity.WARNING, checkNodeStatus("suspect"));
         assertEquals(
-                "web-1 is quarantined: odd traffic: once resolved, run: fabric node release web-1",
+                "web-1 is quarantined: odd traffic: fix the cause, then end the quarantine with:"
+                        + " fabric node release web-1",
                 checkNodeStatus("quarantined").summary());
         assertEquals(
                 new DiagnosticResult(

@@ -90,8 +90,8 @@ class NodeHealthChecksTest {
                 "wgf0 does not exist and nothing is listening on 51820/udp: start the node: " + START_COMMAND,
                 assertFailed(checkInterface(false, false)));
         assertEquals(
-                "51820/udp is in use by another process and wgf0 does not"
-                        + " exist: stop that process (ss -lunp), then run: " + START_COMMAND,
+                "WireGuard interface wgf0 does not exist, and another process is using its port 51820/udp:"
+                        + " find that process with 'ss -lunp' and stop it, then run: " + START_COMMAND,
                 assertFailed(checkInterface(false, true)));
         assertEquals(
                 "wgf0 exists, but nothing is listening on 51820/udp: start the node: " + START_COMMAND,

@@ -44,7 +44,6 @@ import org.junit.jupiter.api.Timeout;
 class FeatureLevelUpgradeTest extends ClusterTestBase {
     private final ManagerDependencies oldVersion = TestCluster.environment().withFeatureLevel(FeatureLevels.INITIAL);
 
-    /** Waits until an upgraded manager has announced its new features. Waits for it to reconnect first. */
     private static void awaitUpgraded(ManagerServer server) {
         await().until(() -> server.fabric().log().status().connected().size() == 3);
         // Wait longer than the command timeout, after which the manager resubmits its feature level.

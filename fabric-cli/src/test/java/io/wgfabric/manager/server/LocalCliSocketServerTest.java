@@ -28,10 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @Tag("integration")
 class LocalCliSocketServerTest {
-    /**
-     * The maximum number of classes that the CLI may load to forward a command. Running a command locally loads about
-     * 4,500.
-     */
+    /** The maximum number of classes that the CLI may load. Running a command in-process loads about 4,500. */
     private static final int MAX_LOADED_CLASSES = Runtime.version().feature() == 17 ? 1_000 : 1_150;
 
     @TempDir

@@ -133,12 +133,10 @@ final class ManagerProcess implements AutoCloseable {
         }
     }
 
-    /** Returns the command line, which the process list shows to all users. */
     String commandLine() throws IOException {
         return readProcFile("cmdline");
     }
 
-    /** Returns the process environment, which only its owner can read. */
     String environment() throws IOException {
         return readProcFile("environ");
     }

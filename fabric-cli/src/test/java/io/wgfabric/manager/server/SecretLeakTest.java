@@ -159,10 +159,6 @@ class SecretLeakTest {
         assertSecretsOnlyInOwnerFiles();
     }
 
-    /**
-     * Returns the labels of the strings that the secret scanner should find, by output name. Most outputs contain only
-     * a harmless string that the test planted.
-     */
     private static Map<String, Set<String>> expectedFindings(Set<String> outputs) {
         Map<String, Set<String>> expected = new TreeMap<>();
         for (String source : outputs) {
@@ -272,7 +268,6 @@ class SecretLeakTest {
         outputs.put("ended session", send(server, "GET", "/v1/nodes", cookieHeaders, null));
     }
 
-    /** Collects a manager's responses to an admin and to invalid credentials. */
     private void collectApiResponses(ManagerServer server, byte[] sealingKey, Map<String, byte[]> outputs)
             throws Exception {
         String admin = adminCredential();

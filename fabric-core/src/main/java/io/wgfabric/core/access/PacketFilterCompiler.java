@@ -68,7 +68,6 @@ public final class PacketFilterCompiler {
         return filter;
     }
 
-    /** Returns the address ranges that are both in a node's subnet routes and among an ACL rule's destinations. */
     private static List<Prefix> matchingSubnets(List<PolicySelector> to, List<Prefix> subnetRoutes) {
         TreeSet<Prefix> matches = new TreeSet<>();
         for (PolicySelector selector : to) {

@@ -55,7 +55,10 @@ public record TrafficSourceOrDestination(
         return new TrafficSourceOrDestination(null, null, Set.of(), List.of(network));
     }
 
-    /** Returns whether the selector matches this endpoint. A group selector never matches, so expand groups first. */
+    /**
+     * Returns whether an ACL selector matches this source or destination. A group selector never matches, so expand
+     * groups first.
+     */
     public boolean matches(PolicySelector selector) {
         return switch (selector.kind()) {
             case ANY -> role != null;

@@ -11,7 +11,6 @@ public final class CertificateRenewalPolicy {
     /** How long an expired node certificate can still be used to request a new one. It is accepted for nothing else. */
     public static final Duration GRACE_PERIOD = Duration.ofDays(30);
 
-    /** After a CA rotation, a certificate is replaced within 1/2,880 of its lifetime. */
     private static final long REISSUE_WINDOW_DIVISOR = 2_880;
 
     private static final Duration MAX_REISSUE_WINDOW = Duration.ofSeconds(30);

@@ -80,8 +80,8 @@ public final class ManagerEncryptionKey {
     public byte[] unwrap(String purpose, Bytes wrapped) {
         byte[] in = wrapped.toArray();
         if (in.length <= 1 + ManagerEndpoints.KEY_BYTES || in[0] != VERSION) {
-            throw new CryptoException("cannot decrypt the new key for the cluster's secrets: it is truncated or"
-                    + " has an unknown format");
+            throw new CryptoException(
+                    "cannot decrypt the cluster's new encryption key: it is truncated or" + " has an unknown format");
         }
         byte[] point = Arrays.copyOfRange(in, 1, 1 + ManagerEndpoints.KEY_BYTES);
         byte[] ciphertext = Arrays.copyOfRange(in, 1 + ManagerEndpoints.KEY_BYTES, in.length);
@@ -89,8 +89,7 @@ public final class ManagerEncryptionKey {
             return suite().setupBaseR(point, keyPair, info(purpose)).open(new byte[0], ciphertext);
         } catch (InvalidCipherTextException | RuntimeException e) {
             throw new CryptoException(
-                    "cannot decrypt the new key for the cluster's secrets: it was encrypted "
-                            + "for another manager or was modified",
+                    "cannot decrypt the cluster's new encryption key: it is corrupt or was meant for another manager",
                     e);
         }
     }

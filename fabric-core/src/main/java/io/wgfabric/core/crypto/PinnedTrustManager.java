@@ -73,7 +73,7 @@ public final class PinnedTrustManager extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        throw new CertificateException("CA pinning cannot verify client certificates");
+        throw new CertificateException("this trust manager verifies only servers; do not use it for clients");
     }
 
     @Override

@@ -22,7 +22,7 @@ import org.bouncycastle.crypto.params.HKDFParameters;
  * PSKs only for its own pairs, whichever public keys it requests.
  */
 public final class PresharedKeyDerivation {
-    /** The length of the cluster secret and of a PSK, in bytes. */
+    /** The length of a WireGuard preshared key, in bytes. The secret it is derived from has the same length. */
     public static final int BYTES = 32;
 
     /** A node and the public key of one of its WireGuard interfaces. */

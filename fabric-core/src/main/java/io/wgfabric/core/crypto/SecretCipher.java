@@ -89,7 +89,9 @@ public final class SecretCipher {
             cipher.updateAAD(name.getBytes(StandardCharsets.UTF_8));
             return cipher.doFinal(input);
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("cannot decrypt secret '" + name + "': wrong sealing key for this cluster", e);
+            throw new CryptoException(
+                    "cannot decrypt secret '" + name + "': the encryption key (sealing.key) is wrong for this cluster",
+                    e);
         }
     }
 

@@ -100,7 +100,7 @@ public final class SignatureProviderSelector {
         return context;
     }
 
-    /** A JCA provider that exposes BouncyCastle's lightweight signers and accepts keys from any provider. */
+    /** A JCA provider of Ed25519 and ECDSA signatures. It accepts keys from any provider. */
     private static final class LightweightProvider extends Provider {
         private static final long serialVersionUID = 1L;
 

@@ -114,7 +114,7 @@ public final class ClusterKeyring {
         return tracking(() -> view, ignored -> sealer, nodeCertLifetime);
     }
 
-    /** Creates a keyring for the cluster's current private keys. It decrypts them and follows later key rotations. */
+    /** Creates a keyring that stays up to date across key rotations. It decrypts the cluster's private keys. */
     public static ClusterKeyring tracking(
             Supplier<FabricView> views, Function<FabricView, SecretCipher> sealers, Duration nodeCertLifetime) {
         return new ClusterKeyring(views, sealers, nodeCertLifetime);

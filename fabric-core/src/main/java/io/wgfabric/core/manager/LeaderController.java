@@ -19,7 +19,7 @@ public final class LeaderController {
     /** The interval between runs of the leader's control loop while work is in progress. */
     public static final Duration TICK_INTERVAL = Duration.ofMillis(200);
 
-    /** How long a key rotation waits for in-flight packets after all nodes have applied its current phase. */
+    /** How long a key rotation waits for in-flight packets. The wait starts once all nodes have applied a phase. */
     public static final Duration DRAIN_DELAY = Duration.ofMillis(500);
 
     /** The time limit for one phase of a node's key rotation. It keeps a stuck node from blocking other nodes. */

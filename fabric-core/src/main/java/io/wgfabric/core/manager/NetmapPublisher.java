@@ -82,7 +82,7 @@ public final class NetmapPublisher {
                 id -> new NetmapCache(state -> Optional.of(spokeNetmaps(state).of(id))));
     }
 
-    /** Evicts unneeded per-node netmaps from the cache. Only the spokes of a hub-and-spoke network need one. */
+    /** Keeps cached per-node netmaps only for current spoke nodes. Other nodes do not need their own netmap. */
     public void retain(FabricView view) {
         spokes.keySet().removeIf(node -> !HubAndSpokeNetmapFactory.isSpoke(view, node));
     }

@@ -83,12 +83,12 @@ public final class RejectedRequestAggregator {
         return auditedByToken.getOrDefault(token, 0) < MAX_AUDITED_PER_TOKEN;
     }
 
-    /** Counts one rejected join against the join token's quota of audit log entries. */
+    /** Records that a rejected join request was written to the audit log. See {@link #shouldAudit}. */
     public synchronized void recordAudited(TokenId token) {
         auditedByToken.merge(token, 1, Integer::sum);
     }
 
-    /** Returns how many counters of rejected requests are waiting to be written to the audit log. */
+    /** Returns the number of audit log entries waiting to be written. Each summarizes similar rejected requests. */
     public synchronized int pendingCount() {
         return counts.size();
     }

@@ -21,10 +21,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans the failover of nodes that forward traffic for others. It selects each subnet's active router, each agentless
- * client's gateway node, and the hubs that spokes use. The leader decides for all nodes because WireGuard routes an
- * address to only one peer. Subnets never fail back automatically, since a move breaks the router's NAT connections. An
- * instance evaluates a single view.
+ * Plans failover for subnet routers, gateways and hubs. It selects each subnet's active router, each agentless client's
+ * gateway node, and the hubs that spokes use. The leader decides for all nodes because WireGuard routes an address to
+ * only one peer. Subnets never fail back automatically, since a move breaks the router's NAT connections. An instance
+ * evaluates a single view.
  */
 public final class RouteFailoverPlanner {
     /**
@@ -67,8 +67,8 @@ public final class RouteFailoverPlanner {
     }
 
     /**
-     * Returns the subnets and agentless WireGuard clients that a node must monitor. Null if there are none. Clients are
-     * omitted without a Raft leader, because routes could not follow a reconnected client.
+     * Returns a node's instructions for route failover. They list the subnets and agentless clients to monitor; null if
+     * there are none. Clients are omitted without a Raft leader, because routes could not follow a reconnected client.
      */
     public HeartbeatResponse.@Nullable MonitoringAssignment monitoringFor(Node node, boolean hasLeader) {
         List<Prefix> shared = node.routing().approved().stream()
@@ -176,8 +176,8 @@ public final class RouteFailoverPlanner {
     }
 
     /**
-     * Returns whether a subnet router has been sending heartbeats without interruption until now. If routers fall
-     * silent or return together, the managers' connection failed, not the routers.
+     * Returns whether a subnet router's recent heartbeats arrived without gaps. If routers fall silent or return
+     * together, the managers' connection failed, not the routers.
      */
     private boolean isStable(Node router) {
         Duration recent = NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL.multipliedBy(2);

@@ -87,9 +87,6 @@ public final class SealingKeyRotation {
         }
     }
 
-    /**
-     * Returns the HPKE context string for an encrypted key. It binds the key to one cluster, key version and manager.
-     */
     private static String purpose(ClusterId cluster, NodeId node, int generation) {
         return "sealing key of " + cluster + ", generation " + generation + ", for " + node;
     }

@@ -30,7 +30,6 @@ public final class HubAndSpokeNetmapFactory {
 
     private final Netmap header;
 
-    /** The nodes that appear in every netmap of a hub-and-spoke network. Sorted by ID. */
     private final List<Member> visibleMembers = new ArrayList<>();
 
     /** The subnet routes of all spoke nodes. Default routes are omitted, because an exit node needs a direct tunnel. */

@@ -404,7 +404,7 @@ public record Netmap(
 
     private static Bytes certificate(FabricView view, String name) {
         return view.publicKey(name)
-                .orElseThrow(() -> new CryptoException("certificate '" + name + "' not found in the cluster state"));
+                .orElseThrow(() -> new CryptoException("CA certificate '" + name + "' not found in the cluster state"));
     }
 
     public StateVersion stateVersion() {

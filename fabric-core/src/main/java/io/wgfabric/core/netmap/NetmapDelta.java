@@ -90,10 +90,6 @@ public record NetmapDelta(
                 removed);
     }
 
-    /**
-     * Advances the index {@code start} past all member IDs below {@code id}. Adds the skipped IDs to {@code removed}
-     * and returns the new index.
-     */
     private static int skipRemoved(List<Member> members, int start, NodeId id, List<NodeId> removed) {
         int index = start;
         while (index < members.size() && members.get(index).id().compareTo(id) < 0) {

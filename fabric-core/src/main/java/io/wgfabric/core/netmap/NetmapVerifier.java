@@ -66,7 +66,9 @@ public final class NetmapVerifier {
             }
         } catch (MissedNetmapDeltaException e) {
             throw new CryptoException(
-                    "network configuration is invalid: the updates sent with it are for a different configuration", e);
+                    "network configuration is invalid: it contains an incremental update that was made for"
+                            + " a different configuration",
+                    e);
         }
         return verified;
     }
@@ -79,7 +81,7 @@ public final class NetmapVerifier {
             VerifiedNetmap verified, int deltas, @Nullable String error) {}
 
     /**
-     * Restores a stored netmap. Verifies it, then applies its deltas up to the first invalid one. Throws {@link
+     * Verifies a netmap that was loaded from storage. Applies its deltas up to the first invalid one. Throws {@link
      * CryptoException} if the full netmap is invalid.
      */
     public RestoreResult restore(SignedNetmap stored) {
@@ -141,9 +143,9 @@ public final class NetmapVerifier {
                     + "trusted CAs); only a full netmap may do that");
         }
         if (delta.epoch() != current.epoch() || current.revision().isBefore(delta.previous())) {
-            throw new MissedNetmapDeltaException("cannot update the network configuration to " + delta.stateVersion()
-                    + ": the update requires at least revision " + delta.previous()
-                    + " of the same epoch, but this node has " + current.stateVersion());
+            throw new MissedNetmapDeltaException("this node missed a network configuration update: it has "
+                    + current.stateVersion() + ", but the update to " + delta.stateVersion()
+                    + " builds on revision " + delta.previous());
         }
         NetmapWithDigest next = base.digested().apply(delta);
         if (!next.digest().equals(delta.digest())) {
@@ -180,7 +182,7 @@ public final class NetmapVerifier {
             requireNotRetired(generation, minSignerGeneration);
             jws.setKey(signer.getPublicKey());
             if (!jws.verifySignature()) {
-                throw new CryptoException("netmap was altered or forged: invalid signature");
+                throw new CryptoException("network configuration was altered or forged: invalid signature");
             }
             Netmap netmap = JsonRecordCodec.read(jws.getPayloadBytes(), Netmap.class);
             if (!netmap.cluster().equals(cluster)) {
@@ -192,7 +194,8 @@ public final class NetmapVerifier {
             }
             if (!chainsTo(chain, trustBundleAfter(netmap, trusted))) {
                 throw new CryptoException(
-                        "netmap is invalid: its signer's CA would no longer be trusted once the netmap is applied");
+                        "network configuration is invalid: it removes trust in the CA that issued its own signing"
+                                + " certificate");
             }
             return new VerifiedNetmap(NetmapWithDigest.of(netmap), chain, generation);
         } catch (CryptoException e) {
@@ -214,7 +217,7 @@ public final class NetmapVerifier {
         }
     }
 
-    /** Returns the trust bundle to use after accepting a verified netmap. */
+    /** Returns the CA certificates to trust after accepting a verified netmap. A netmap can add or remove CAs. */
     public TrustBundle trustBundleAfter(Netmap netmap) {
         return trustBundleAfter(netmap, trustBundle.get());
     }

@@ -78,8 +78,8 @@ public final class PublishedNetmap {
     }
 
     /**
-     * Publishes a newer netmap as a delta. Publishes it in full instead if the signer or the trust settings have
-     * changed.
+     * Returns a copy of this object updated to a newer netmap. The change is published as a delta, or in full if the
+     * signer or the trust settings have changed.
      */
     public PublishedNetmap next(Netmap netmap, NetmapSigner currentSigner) {
         if (currentSigner != signer || !netmap.trustFields().equals(netmap().trustFields())) {

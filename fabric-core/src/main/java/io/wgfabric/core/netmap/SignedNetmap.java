@@ -23,8 +23,8 @@ public record SignedNetmap(String base, List<String> deltas) {
     }
 
     /**
-     * Returns the version of this netmap's newest incremental update. Does not check signatures. Returns {@link
-     * StateVersion#NONE} if there is no such version.
+     * Returns the netmap's version without checking signatures. The version is read from the newest delta, and is
+     * {@link StateVersion#NONE} if no delta has one.
      */
     public StateVersion unverifiedVersion() {
         StateVersion latest = StateVersion.NONE;

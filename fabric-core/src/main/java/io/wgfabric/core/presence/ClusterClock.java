@@ -60,7 +60,7 @@ public final class ClusterClock implements InstantSource {
     /** The offset of each other manager's clock from the local monotonic clock. */
     private final Map<String, Duration> offsets = new ConcurrentHashMap<>();
 
-    /** Added to the monotonic clock to get how long the cluster has been running. Null if unknown. */
+    /** The cluster's uptime minus the local monotonic clock reading. Null if unknown. */
     private @Nullable Duration uptimeOffset;
 
     private int skewedCount;
@@ -128,7 +128,7 @@ public final class ClusterClock implements InstantSource {
             return sorted.size() >= majority;
         }
 
-        /** Returns a lower bound on the current time. A majority of the voters' clocks have reached it. */
+        /** Returns the latest time that a majority of the voters' clocks have reached. */
         Instant lowerBound() {
             return sorted.get(sorted.size() - majority);
         }
@@ -216,8 +216,8 @@ public final class ClusterClock implements InstantSource {
     }
 
     /**
-     * Returns the cluster's total running time, truncated to milliseconds. It is the value in the latest command plus
-     * the time elapsed since. It never advances faster than real time, regardless of wall-clock changes.
+     * Returns the cluster's uptime, truncated to milliseconds. This is the value in the latest command plus the time
+     * elapsed since. It never advances faster than real time, regardless of wall-clock changes.
      */
     public synchronized Instant uptime() {
         Instant now = monotonicClock.instant();

@@ -127,9 +127,9 @@ public final class NetmapDriftDetector {
         if (!mismatch.reported() && !mismatch.since().plus(GRACE_PERIOD).isAfter(now)) {
             mismatches.put(source, new Mismatch(mismatch.since(), description, true));
             driftCount.increment();
-            String message = "Node {0} has had an outdated or wrong network configuration for {2} s: {1}."
-                    + " Check its connection to the managers. If the connection is healthy,"
-                    + " a compromised manager may be withholding or forging updates";
+            String message = "Network configuration of node {0} has been outdated or wrong for {2} s ({1})."
+                    + " Check the node''s connection to the managers. If it works, check whether"
+                    + " a compromised manager is withholding or forging updates";
             LOGGER.log(Level.WARNING, message, source.node(), description, GRACE_PERIOD.toSeconds());
         }
     }
@@ -164,7 +164,7 @@ public final class NetmapDriftDetector {
         return driftCount.sum();
     }
 
-    /** Returns the number of rejected netmaps that nodes have reported to this manager. */
+    /** Returns how many times nodes have rejected a netmap. Counts only reports sent to this manager. */
     public long rejectedCount() {
         return rejectedCount.sum();
     }

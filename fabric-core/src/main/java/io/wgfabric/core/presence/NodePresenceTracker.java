@@ -156,7 +156,7 @@ public final class NodePresenceTracker {
     private final Map<NodeId, DeviceSession> deviceSessions = new ConcurrentHashMap<>();
     private final TunnelStatusTable pairs;
 
-    /** When this tracker first noticed each node that has not yet sent a heartbeat. */
+    /** The start of the wait for each node's first heartbeat. */
     private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
 
     private final InstantSource clock;
@@ -175,7 +175,7 @@ public final class NodePresenceTracker {
         return clock.instant();
     }
 
-    /** Records a locally generated heartbeat. It has no source address. */
+    /** Records a heartbeat without a source IP address. A manager uses this for its own heartbeats. */
     public void recordHeartbeat(NodeId node, Heartbeat heartbeat) {
         recordHeartbeat(node, null, heartbeat);
     }

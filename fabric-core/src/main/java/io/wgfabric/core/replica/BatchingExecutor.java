@@ -13,7 +13,7 @@ final class BatchingExecutor implements Executor {
     private final Executor workers;
     private List<Runnable> pending = new ArrayList<>();
 
-    /** Creates a batching executor. Batches run on {@code workers}, which must start tasks in submission order. */
+    /** Creates an executor that runs tasks in batches. {@code workers} must start tasks in submission order. */
     BatchingExecutor(Executor workers) {
         this.workers = workers;
     }

@@ -62,8 +62,8 @@ final class ChangeFeed {
     }
 
     /**
-     * Returns a join event for each imported WireGuard client. The clients of one import share an audit entry, so they
-     * are found by join time.
+     * Returns the join events for a bulk import of WireGuard clients. The clients of one import share an audit entry,
+     * so they are found by join time.
      */
     private static Stream<Event> importEvents(AuditEntry entry, FabricView view) {
         return Stream.concat(view.nodes().stream(), view.removedNodes().stream().map(RemovedNode::node))

@@ -162,7 +162,7 @@ public final class FabricStateReplica implements Fabric {
         try {
             clock.broadcastTime();
         } catch (RuntimeException e) {
-            LOGGER.log(Level.DEBUG, "Failed to send this manager's clock time to the other managers; retrying", e);
+            LOGGER.log(Level.DEBUG, "Failed to send the time to the other managers for clock comparison; retrying", e);
         }
     }
 

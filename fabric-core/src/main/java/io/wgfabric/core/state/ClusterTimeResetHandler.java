@@ -28,8 +28,8 @@ import java.util.Map;
 import org.pcollections.TreePMap;
 
 /**
- * Handles the command that resets the time in the cluster state. A reset is needed after a faulty clock has moved that
- * time into the future. Scans the whole state.
+ * Handles the command that resets the state machine's clock. A reset is needed after a faulty system clock has moved it
+ * into the future. Scans the whole state.
  */
 final class ClusterTimeResetHandler {
     private static final String SUBJECT = "time";

@@ -343,7 +343,7 @@ public final class CommandRegistry {
         return tag.substring(0, tag.indexOf('/'));
     }
 
-    /** Returns the minimum cluster feature level (compatibility version) that the command requires. */
+    /** Returns the minimum feature level (cluster protocol version) that the command requires. */
     public static int requiredFeatureLevel(Command command) {
         return Math.max(definitionOf(command).level(), command.contentFeatureLevel());
     }

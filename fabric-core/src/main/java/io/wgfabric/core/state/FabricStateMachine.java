@@ -102,10 +102,7 @@ public final class FabricStateMachine {
                 outcome);
     }
 
-    /**
-     * Returns whether a command is an automatic change or a node's update to itself. Such routine commands have a
-     * separate audit log.
-     */
+    /** Returns whether a command belongs in the separate audit log for routine operations. */
     private static boolean isRoutine(Actor actor, Command command, boolean rejected) {
         if (command instanceof InternalCommand.BypassHub
                 || command instanceof InternalCommand.MoveDevices

@@ -1,8 +1,8 @@
 package io.wgfabric.core.state;
 
 /**
- * The compatibility versions of a cluster, called feature levels. Each level enables more commands and behavior. Every
- * manager of a cluster can read the commands of its level. Each command has a minimum level ({@link
+ * Version numbers that control which features a cluster may use. Each of these feature levels enables more commands and
+ * behavior. Every manager of a cluster can read the commands of its level. Each command has a minimum level ({@link
  * CommandRegistry#requiredFeatureLevel}). The leader raises the level once every manager supports the next one, which
  * allows rolling upgrades. The level never decreases.
  *
@@ -23,40 +23,40 @@ package io.wgfabric.core.state;
  * outcomes and nodes. Changing even one character of it requires a new level.
  */
 public final class FeatureLevels {
-    /** The lowest feature level (cluster compatibility version), which every release supports. */
+    /** The lowest feature level (cluster protocol version), which every release supports. */
     public static final int INITIAL = 1;
 
     /** The highest feature level (version of the replicated command set) that this build supports. */
     public static final int LATEST = 10;
 
-    /** The cluster protocol version that introduced a shared clock. A majority of managers agree on timestamps. */
+    /** The feature level that introduced a shared clock. A majority of managers agree on timestamps. */
     public static final int CLUSTER_TIME = 3;
 
     /**
-     * The cluster version that added checks against privilege escalation. From this feature level on, commands also
-     * cannot flood the administrative audit log.
+     * The feature level that enables checks against privilege escalation. From this level on, commands also cannot
+     * flood the administrative audit log.
      */
     public static final int PRIVILEGE_SEPARATION = 4;
 
     /**
-     * The cluster version that added renaming and tagging of nodes. From this feature level on, a new ephemeral node
-     * can take over the addresses of the one that it replaces, and managers can create API credentials.
+     * The feature level that allows renaming and tagging nodes. From this level on, a new ephemeral node can take over
+     * the addresses of the one that it replaces, and managers can create API credentials.
      */
     public static final int NODE_LIFECYCLE = 5;
 
     /**
-     * The cluster protocol version that began rejecting overlapping subnet routes. An overlap is allowed if the routes
-     * are declared to lead to the same site.
+     * The feature level that allows several subnet routers for one site, such as an office LAN. Overlapping subnet
+     * routes are rejected unless they are declared to lead to the same site.
      */
     public static final int SITES = 7;
 
     /**
-     * The cluster compatibility version that introduces tenants. They require the hub-and-spoke topology. This version
+     * The feature level that introduces tenants. They require the hub-and-spoke topology. This level
      * also adds hub failover.
      */
     public static final int TENANTS = 8;
 
-    /** The cluster version that reworded error and audit messages. They are part of the replicated state. */
+    /** The feature level that enables the new wording of error and audit messages. They are replicated state. */
     public static final int REVISED_MESSAGES = 10;
 
     private FeatureLevels() {}

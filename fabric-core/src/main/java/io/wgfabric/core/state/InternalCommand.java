@@ -200,7 +200,7 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Raises the cluster's compatibility version (feature level). Every manager must support the new level. This cannot
+     * Raises the feature level (cluster protocol version). Every manager must support the new level. This cannot
      * be undone.
      */
     record RaiseLevel(int level) implements InternalCommand {}
@@ -367,7 +367,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Sets whether nodes stop routing traffic through a given hub node. They then use the other hubs instead. */
+    /** A command that takes a hub node out of service or puts it back. Other hubs carry the traffic meanwhile. */
     record BypassHub(NodeId node, boolean bypassed) implements InternalCommand {
         public BypassHub {
             Objects.requireNonNull(node);

@@ -119,7 +119,7 @@ final class KeyRotationHandler {
         };
     }
 
-    /** Resumes the key rotations that other rotations had blocked. Call it after any change that can unblock them. */
+    /** Resumes waiting key rotations that are no longer blocked. Call it after any change that can unblock one. */
     static void resumeWaiting(StateTransaction tx) {
         if (!anyRotation(tx, KeyRotation::usesSpare)) {
             moveAll(tx, Phase.WAITING, Phase.REKEY_SPARE);

@@ -15,7 +15,7 @@ import org.pcollections.TreePMap;
  */
 final class LegacyMessageTemplates {
     /**
-     * The mapping from current message templates to their legacy wording. Each entry has the form {@code current
+     * The old wording of each message, for compatibility with older managers. Each entry has the form {@code current
      * template <= legacy template}; a backslash continues the line.
      */
     private static final String TABLE = """

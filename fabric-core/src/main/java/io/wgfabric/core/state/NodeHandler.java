@@ -66,7 +66,7 @@ final class NodeHandler {
         return accepted(node.id(), "name %s: %s", node.name(), command.reason());
     }
 
-    /** Grants a node permission to renew an expired certificate. Resets the timestamp of the node's status to now. */
+    /** Handles an operator's approval to renew a node's expired certificate. Resets the node's status timestamp. */
     static CommandHandlerResult renew(StateTransaction tx, RenewNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {

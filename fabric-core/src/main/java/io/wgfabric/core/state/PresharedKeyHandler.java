@@ -66,12 +66,11 @@ public final class PresharedKeyHandler {
         return accepted(subject, enable ? "on, generation %s" : "off", expectedGeneration);
     }
 
-    /** Returns a copy of a joining node's keys that refers to the cluster's current PSK secret. */
     static NodePublicKeys withActiveGeneration(StateTransaction tx, NodePublicKeys keys) {
         return keys.withGeneration(activeGeneration(tx));
     }
 
-    /** Returns the version of the PSK secret that new WireGuard keys use. Returns 0 if PSKs are disabled. */
+    /** Returns the current version of the secret for deriving preshared keys. It is 0 if PSKs are disabled. */
     static int activeGeneration(StateTransaction tx) {
         return tx.cluster == null ? 0 : tx.cluster.presharedKeys().activeGeneration();
     }

@@ -23,7 +23,7 @@ public final class TenantHandler {
 
     private TenantHandler() {}
 
-    /** Returns whether the nodes with this tag form an isolated group. Such a group is called a tenant. */
+    /** Returns whether a tenant with this tag exists. A tenant is an isolated group of nodes. */
     public static boolean hasTenant(Cluster cluster, String tag) {
         return cluster.meshSettings().topology() == Topology.HUB
                 && rules(cluster).contains(tenantRule(tag));

@@ -140,10 +140,6 @@ final class TokenHandler {
         return null;
     }
 
-    /**
-     * Deletes one unusable join token. Tokens that a current node joined with are kept. Returns whether a token was
-     * deleted.
-     */
     private static boolean evictUnusableToken(StateTransaction tx) {
         Optional<Token> unusable = tx.tokens.values().stream()
                 .filter(token -> token.nodes().isEmpty() && !isUsable(tx, token))

@@ -68,8 +68,9 @@ public final class IdentityStore {
             boolean manager = Files.exists(path.resolve("settings.json"));
             throw new IOException(
                     manager
-                            ? path + " belongs to a manager, not a peer; manage it with 'fabric node'"
-                                    + " (the manager's built-in agent keeps its data in " + path.resolve("node") + ")"
+                            ? path + " is a manager's data directory, not a peer's;"
+                                    + " use the 'fabric node' commands to administer a manager (its agent data is in "
+                                    + path.resolve("node") + ")"
                             : "no joined node found in " + path
                                     + "; join a cluster first, or specify the data directory with --data");
         }

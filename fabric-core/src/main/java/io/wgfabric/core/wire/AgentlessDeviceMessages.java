@@ -112,7 +112,8 @@ public final class AgentlessDeviceMessages {
             List<NodeName> nodes, @Nullable GatewaySettings shared) {}
 
     /**
-     * A request to import an existing WireGuard server. The cluster's gateway nodes then replace that server.
+     * A request to migrate an existing WireGuard server's configuration into the cluster. The cluster's gateway nodes
+     * then replace that server.
      *
      * @param pools the subnets of the server's interface
      * @param addresses the server's own addresses in those subnets

@@ -158,7 +158,7 @@ public final class ApiRequests {
         }
 
         /**
-         * Converts this request to an {@link IdentityProvider}. Throws {@link IllegalArgumentException} if a field is
+         * Converts these settings to an {@link IdentityProvider}. Throws {@link IllegalArgumentException} if a field is
          * missing or invalid.
          */
         public IdentityProvider provider() {

@@ -44,7 +44,7 @@ public final class ApiResponses {
             long toBeRotated) {}
 
     /**
-     * A tunnel, as reported by one of its two nodes.
+     * The status of a tunnel between a pair of nodes. One of the two nodes reports it.
      *
      * @param node the peer
      * @param path {@code direct} or {@code relayed}
@@ -177,7 +177,7 @@ public final class ApiResponses {
     public record SealingKeyRotationResponse(int generation, List<NodeId> managers) {}
 
     /**
-     * The response to setting the cluster time.
+     * The API response to resetting the clock that all managers share.
      *
      * @param letIn the nodes whose quarantine had expired because of the incorrect time
      */

@@ -47,8 +47,8 @@ public record Heartbeat(
         @Nullable String open,
         @Nullable ForwardingReport carrying) {
     /**
-     * The HTTP header that identifies an agent process. Each process chooses its own ID, which lets managers detect
-     * cloned hosts.
+     * The HTTP header that carries the unique ID of a running agent process. Each process chooses its own ID, which
+     * lets managers detect cloned hosts.
      */
     public static final String PROGRAM_HEADER = "Fabric-Program";
 
@@ -129,15 +129,16 @@ public record Heartbeat(
                     + " characters; fields 'peers' and 'epoch' must not be negative");
         }
         if (awaits != null && awaits.size() > MAX_AWAITED) {
-            throw new IllegalArgumentException("heartbeat field 'awaits' must list at most " + MAX_AWAITED + " nodes");
+            throw new IllegalArgumentException("heartbeat lists more than " + MAX_AWAITED
+                    + " peers with a pending WireGuard handshake (field 'awaits')");
         }
         if (pairs != null && pairs.size() > MAX_PAIRS) {
             throw new IllegalArgumentException(
                     "heartbeat must contain at most " + MAX_PAIRS + " tunnel status reports");
         }
         if (open != null && open.length() > MAX_REASON_LENGTH) {
-            throw new IllegalArgumentException("heartbeat field 'open' (the reason why the node does"
-                    + " not enforce the access policy) must be at most " + MAX_REASON_LENGTH + " characters");
+            throw new IllegalArgumentException("heartbeat's reason for not enforcing the access policy is longer than "
+                    + MAX_REASON_LENGTH + " characters (field 'open')");
         }
         awaits = awaits == null ? null : List.copyOf(awaits);
         pairs = pairs == null ? null : List.copyOf(pairs);

@@ -20,7 +20,8 @@ public record HeartbeatResponse(
         @Nullable MonitoringAssignment duty,
         @Nullable Boolean rest) {
     /**
-     * Instructs a node to send a heartbeat every second. Each heartbeat includes a {@link Heartbeat.ForwardingReport}.
+     * A manager's instruction to a node to monitor routes for failover. The node then sends a heartbeat with a {@link
+     * Heartbeat.ForwardingReport} every second.
      *
      * @param networks the subnets that it shares with another router
      * @param calls the devices of a failed gateway, with which this node must initiate a handshake

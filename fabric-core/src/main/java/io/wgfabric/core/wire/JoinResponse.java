@@ -28,7 +28,7 @@ public record JoinResponse(
         @Nullable List<String> deltas,
         @Nullable Bytes sealingKey,
         List<String> replication) {
-    /** Returns the signed netmap, including incremental updates. Null if the node awaits approval. */
+    /** Returns the joining node's signed netmap. Null if the node awaits approval. */
     public @Nullable SignedNetmap signedNetmap() {
         return netmap == null ? null : new SignedNetmap(netmap, deltas == null ? List.of() : deltas);
     }

@@ -117,7 +117,7 @@ public record NodeInfo(
             Instant joined) {}
 
     /**
-     * A node's hub setting and subnet routes.
+     * Describes which traffic a node forwards for other nodes.
      *
      * @param hub whether it relays between nodes that have no direct tunnel
      * @param offeredRoutes the subnet routes that it advertises; absent if there are none

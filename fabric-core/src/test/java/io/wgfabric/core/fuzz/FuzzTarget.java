@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * A parser of untrusted input, with the inputs and mutation used to fuzz it.
+ * A parser to be fuzz tested.
  *
  * @param validInputs inputs that the parser accepts
  */

@@ -28,10 +28,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@code -Dfuzz.target} and {@code -Dfuzz.seed} reproduce one case.
  */
 class ParserFuzzTest {
-    /**
-     * The fixed part of a parser's memory allocation limit, in bytes. Each input byte adds {@link
-     * #ALLOCATION_PER_BYTE}.
-     */
     private static final long BASE_ALLOCATION_LIMIT = 8 << 20;
 
     private static final long ALLOCATION_PER_BYTE = 256;

@@ -258,7 +258,6 @@ class NodeLifecycleAutomationTest {
         }
     }
 
-    /** Simulates a heartbeat from each node. Each heartbeat reports the latest state revision. */
     private void reportConverged(List<NodeId> awaited, NodeId... nodes) {
         StateVersion version = fabric.view().stateVersion();
         Revision converged = awaited.isEmpty() ? version.revision() : Revision.ZERO;

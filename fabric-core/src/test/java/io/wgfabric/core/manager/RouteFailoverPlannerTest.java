@@ -42,7 +42,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests route failover between two nodes. Both forward traffic for the same phone and the same subnet. */
+/** Tests failover from one subnet router or gateway node to another. */
 class RouteFailoverPlannerTest {
     private static final NodeId FIRST = NodeId.of(1);
     private static final NodeId SECOND = NodeId.of(2);

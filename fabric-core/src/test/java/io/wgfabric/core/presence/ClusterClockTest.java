@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how managers with skewed clocks compute the cluster time. */
+/** Tests how managers with skewed clocks agree on the current time. */
 class ClusterClockTest {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
     private final Map<String, Duration> skew = new LinkedHashMap<>();

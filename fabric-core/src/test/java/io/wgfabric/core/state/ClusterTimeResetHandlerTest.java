@@ -86,7 +86,7 @@ class ClusterTimeResetHandlerTest {
         assertFalse(new String(StateCodec.encode(machine.state), StandardCharsets.UTF_8).contains("\"running\""));
     }
 
-    /** Tests that stored command results still expire when the wall clock stops or jumps. */
+    /** Tests that the idempotency table's entries expire even if the wall clock stops or jumps. */
     @Test
     void storedOutcomesExpireByClusterUptime() {
         machine.raiseLevel(FeatureLevels.CLUSTER_TIME);

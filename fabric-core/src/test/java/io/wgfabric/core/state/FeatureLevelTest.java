@@ -34,7 +34,7 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the cluster's feature level (protocol version) rises only once all managers support it. */
+/** Tests that the cluster's feature level (cluster protocol version) rises only once all managers support it. */
 class FeatureLevelTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
     private final TokenId token = machine.token(1, Role.MGMT, 5);

@@ -136,7 +136,6 @@ public final class TestStateMachine {
         return apply(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, role));
     }
 
-    /** Adds a manager that supports all commands to the cluster, using a join token. */
     public Outcome joinManager(TokenId token, long node) {
         ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null);
         return apply(

@@ -9,10 +9,7 @@ final class KeepaliveMonitor {
     /** The time without inbound data after which a ping is sent. */
     private static final long IDLE_MILLIS = 1000;
 
-    /**
-     * Delays each reply to a ping by a quarter of the keepalive timeout. Another outgoing frame often makes the reply
-     * unnecessary.
-     */
+    /** The keepalive timeout divided by the pong delay. Other traffic often makes a delayed pong unnecessary. */
     private static final int PONG_DELAY_DIVISOR = 4;
 
     enum Action {
@@ -30,7 +27,6 @@ final class KeepaliveMonitor {
 
     private int frames;
     private int pongs;
-    /** The arrival time of the oldest data that this member has not yet replied to. */
     private long replyOwedSince;
 
     KeepaliveMonitor(long now) {

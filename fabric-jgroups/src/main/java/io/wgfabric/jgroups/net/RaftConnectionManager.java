@@ -397,7 +397,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         return connection != null && connection.send(type, payload);
     }
 
-    /** Returns the cluster's random ID. The ID is generated at bootstrap, and is 0 until this member learns it. */
+    /** Returns the random ID that the cluster was given at bootstrap. It is 0 until this member learns it. */
     public long bootstrapId() {
         return localHandshake.bootstrapId();
     }

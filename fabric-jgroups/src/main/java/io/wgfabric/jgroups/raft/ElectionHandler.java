@@ -32,10 +32,11 @@ final class ElectionHandler {
     private final Set<String> preVotes = new TreeSet<>();
     private final Set<String> votes = new TreeSet<>();
     /**
-     * Whether this member must start an election. This is set when a member with a shorter or older log asks for a
-     * vote. This member may not be a voter according to its own log: the leader that added it has failed, and so has
-     * the next leader, which reached only this member. No other member can be elected then, so this one campaigns and
-     * leads until it has committed (section 4.2.2 does the same for a voter that is being removed).
+     * Whether this member must start an election because its log may be the most up to date. This is set when a member
+     * with a shorter or older log asks for a vote. This member may not be a voter according to its own log: the leader
+     * that added it has failed, and so has the next leader, which reached only this member. No other member can be
+     * elected then, so this one campaigns and leads until it has committed (section 4.2.2 does the same for a voter
+     * that is being removed).
      */
     private boolean neededAsCandidate;
 
@@ -145,7 +146,7 @@ final class ElectionHandler {
         }
     }
 
-    /** Handles proof that a member is alive. If it is a leader that had timed out, raises the election timeout. */
+    /** Raises the election timeout if the sender is a leader that was wrongly presumed dead. */
     void onMessageFrom(String from) {
         if (from.equals(suspectedLeader)) {
             suspectedLeader = null;

@@ -35,7 +35,7 @@ final class EmptyDiskVotingGuard {
 
     private long initialLeaderCommit;
     private long readmitSentAt = Long.MIN_VALUE / 2;
-    /** The index of the no-op entry that must commit before this member votes again. 0 if there is none. */
+    /** The log index of the no-op entry that this member requested from the leader. 0 if there is none. */
     private long tokenIndex;
 
     EmptyDiskVotingGuard(RaftCore core, boolean active, long token) {
@@ -48,10 +48,6 @@ final class EmptyDiskVotingGuard {
         return active;
     }
 
-    /**
-     * Returns the heartbeat sequence number to acknowledge to the leader. This is {@code NO_ROUND} while this member
-     * may not vote.
-     */
     long roundToConfirm(long round) {
         return active ? RaftCore.NO_ROUND : round;
     }
@@ -97,10 +93,6 @@ final class EmptyDiskVotingGuard {
         }
     }
 
-    /**
-     * Restores this member's right to vote when that is safe. The no-op entry that it requested from the leader must be
-     * committed and on disk.
-     */
     void endStep() {
         if (active && tokenIndex > 0 && tokenIndex <= Math.min(core.commitIndex, core.persistedIndex)) {
             active = !(core.log.hasTerm(tokenIndex)

@@ -33,13 +33,10 @@ final class FollowerProgress {
     long confirmedRound;
     /** The highest commit index sent to the follower. It never exceeds the index of the last entry sent. */
     long sentCommit;
-    /** The log index whose commit must be reported to the follower immediately. */
+    /** The log index that the follower is waiting to see committed. The leader reports that commit at once. */
     long awaitedIndex;
 
-    /**
-     * The index of the no-op entry that lets this follower vote again after losing its disk. If there are several, this
-     * is the last.
-     */
+    /** The log index of the last no-op entry that this follower requested. See {@link EmptyDiskVotingGuard}. */
     long readmitIndex;
 
     SnapshotMeta snapshot = SnapshotMeta.NONE;

@@ -108,9 +108,9 @@ final class FollowerRole {
     }
 
     private IllegalStateException divergenceError(long index, long term) {
-        return new IllegalStateException("log conflict at committed index " + index + ": the leader has term " + term
-                + ", the local log has term " + core.log.term(index)
-                + "; this member's data belongs to another cluster or history; remove it from"
+        return new IllegalStateException("log conflict at committed index " + index + " (leader's term " + term
+                + ", local term " + core.log.term(index)
+                + "): this member's data has diverged or is from another cluster. Remove this member from"
                 + " the voters, move its data directory aside and rejoin the cluster");
     }
 

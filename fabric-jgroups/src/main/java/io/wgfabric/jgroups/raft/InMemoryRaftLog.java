@@ -58,7 +58,7 @@ final class InMemoryRaftLog {
         entries.subList((int) (index - baseIndex - 1), entries.size()).clear();
     }
 
-    /** Returns the last index to discard in order to shrink the log to at most {@code bytes}. */
+    /** Returns the index up to which the log must be compacted to fit in {@code bytes}. */
     long indexRetaining(long bytes) {
         long remaining = bytes;
         long index = lastIndex();

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * dissertation.
  */
 final class LogReplicator {
-    /** How long the leader retains log entries for a stalled follower, in election timeouts. */
+    /** The number of election timeouts for which the leader keeps log entries for a stalled follower. */
     private static final int STALLED_FOLLOWER_TIMEOUTS = 100;
 
     /** The number of election timeouts without a new log entry after which the leader counts as idle. */
@@ -31,7 +31,6 @@ final class LogReplicator {
     private final RaftCore core;
     private final TreeMap<String, FollowerProgress> peers = new TreeMap<>();
     private OutgoingSnapshot outgoingSnapshot = new OutgoingSnapshot(SnapshotMeta.NONE, 0);
-    /** The time at which a follower last requested a new snapshot chunk. */
     private long snapshotProgressAt = Long.MIN_VALUE / 2;
 
     private boolean chunkDelivered;

@@ -35,10 +35,7 @@ public final class RaftCore {
         LEADER
     }
 
-    /**
-     * The sequence number that precedes a leader's first round of heartbeats. It means "no round" and never confirms
-     * leadership.
-     */
+    /** A placeholder heartbeat round number that means "none". It never confirms leadership. */
     static final long NO_ROUND = 0;
 
     final String self;
@@ -54,10 +51,7 @@ public final class RaftCore {
 
     Role role = Role.FOLLOWER;
     long term;
-    /**
-     * The Raft term in which this member last started. Before that restart, the member may have been the leader in any
-     * term up to this one.
-     */
+    /** The Raft term at the time this process started. The member may have been the leader in any term up to it. */
     private long startTerm;
 
     @Nullable String vote;
@@ -78,7 +72,7 @@ public final class RaftCore {
 
     /** The last index known to be on the local disk. */
     long persistedIndex;
-    /** The index of the last log entry handed to the caller to write to disk. */
+    /** The index of the last log entry submitted for writing to disk. The write may not have finished. */
     private long flushedIndex;
     /** The last committed index passed to the caller for applying. */
     private long deliveredIndex;

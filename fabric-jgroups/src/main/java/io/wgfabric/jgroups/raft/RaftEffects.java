@@ -33,7 +33,7 @@ public final class RaftEffects {
     /** The result of a {@link RaftEvent.MembershipChange} or {@link RaftEvent.ReadIndexRequest}. */
     public record QueryResult(Object token, @Nullable RejectReason rejectReason, long index) {}
 
-    /** The reason why the core rejected a request. The codes are part of the wire format and must not change. */
+    /** The reason why a Raft member rejected a request. The codes are part of the wire format; never change them. */
     public enum RejectReason {
         NOT_LEADER(1),
         /**

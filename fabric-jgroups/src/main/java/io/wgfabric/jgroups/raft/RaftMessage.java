@@ -60,6 +60,6 @@ public sealed interface RaftMessage {
      */
     record ReadmitRequest(long term, long token) implements RaftMessage {}
 
-    /** Instructs an up-to-date voter to start an election immediately (section 3.10). */
+    /** Tells an up-to-date voter to start an election immediately. See section 3.10 of the Raft dissertation. */
     record TimeoutNow(long term) implements RaftMessage {}
 }

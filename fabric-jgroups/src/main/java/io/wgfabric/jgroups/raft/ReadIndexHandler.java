@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.SortedSet;
 
 /**
- * Serves linearizable reads with the ReadIndex protocol (dissertation section 6.4). A read gets the commit index of a
- * leader that has committed an entry in its term and whose leadership a quorum confirmed after the read arrived. All
- * reads in a step share one heartbeat round.
+ * Serves linearizable reads with Raft's ReadIndex protocol. A read gets the commit index of a leader that has committed
+ * an entry in its term and whose leadership a quorum confirmed after the read arrived. All reads in a step share one
+ * heartbeat round. See section 6.4 of the Raft dissertation.
  */
 final class ReadIndexHandler {
     private record PendingRead(RaftEvent.ReadIndexRequest read, long round, long index) {}

@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jgroups.raft.StateMachine;
 
 /**
- * Adapts a jgroups-raft state machine to a {@link ReplicatedStateMachine}. An exception from the state machine halts the member;
- * upstream jgroups-raft reports it and continues, which lets the replica diverge permanently.
+ * A {@link ReplicatedStateMachine} that delegates to a jgroups-raft state machine. An exception from the delegate halts
+ * the member; upstream jgroups-raft reports it and continues, which lets the replica diverge permanently.
  */
 public final class JGroupsStateMachineAdapter implements ReplicatedStateMachine {
     private static final System.Logger LOG = System.getLogger(JGroupsStateMachineAdapter.class.getName());

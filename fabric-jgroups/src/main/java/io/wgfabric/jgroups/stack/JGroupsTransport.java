@@ -18,7 +18,7 @@ import org.jgroups.util.MessageBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JGroups transport protocol, running over the existing connections between members. A message whose claimed sender
+ * A JGroups transport that sends messages over the TLS connections between Raft members. A message whose claimed sender
  * differs from the member in the connection's certificate is dropped before any other protocol sees it.
  */
 public final class JGroupsTransport extends TP {

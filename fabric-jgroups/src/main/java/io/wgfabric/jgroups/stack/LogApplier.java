@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 public final class LogApplier implements Runnable {
     private static final System.Logger LOG = System.getLogger(LogApplier.class.getName());
     /**
-     * Limits how long a new snapshot is postponed while an older one is being sent. The log may grow to this multiple
-     * of the usual snapshot threshold.
+     * The factor by which the Raft log may exceed its size threshold for snapshots. A new snapshot is postponed up to
+     * this limit while an older one is being sent.
      */
     private static final int MAX_DEFERRAL_FACTOR = 4;
 

@@ -37,10 +37,7 @@ public final class RaftProposalTracker {
      * a newer retry.
      */
     private static final int ATTEMPT_BITS = 12;
-    /**
-     * The right shift that derives the first request ID from a random number. That number is the process's ID, and the
-     * shift prevents request IDs from overflowing.
-     */
+    /** The number of bits dropped from the random initial request ID. This prevents request IDs from overflowing. */
     private static final int INITIAL_ID_SHIFT = 24;
 
     private static final long LAST_ATTEMPT = (1L << ATTEMPT_BITS) - 1;
@@ -62,7 +59,7 @@ public final class RaftProposalTracker {
         final CompletableFuture<byte[]> future = new CompletableFuture<>();
         /** The Raft term of the leader that the command was sent to. 0 while waiting for a leader. */
         long sentTerm;
-        /** The ID of the latest attempt to send this command to a leader. */
+
         long attemptId;
 
         long sentNanos;
@@ -139,7 +136,7 @@ public final class RaftProposalTracker {
         if (pendingBytes.addAndGet(command.length) > MAX_PENDING_BYTES) {
             pendingBytes.addAndGet(-command.length);
             return CompletableFuture.failedFuture(new ReplicatedLogException(
-                    Outcome.NOT_APPLIED, "pending commands exceed the total size limit; retry later"));
+                    Outcome.NOT_APPLIED, "too much data is waiting to be replicated; retry later"));
         }
         long requestId = requestIds.incrementAndGet();
         PendingProposal proposal = new PendingProposal(command, nanoClock.getAsLong() + timeout.toNanos());
@@ -270,7 +267,7 @@ public final class RaftProposalTracker {
         queries.onResult(result);
     }
 
-    /** Called on the apply thread before the first entry of a later term is applied. */
+    /** Resends the pending proposals of earlier terms. Runs on the apply thread, before any entry of the new term. */
     void onNewTermApplied(long term) {
         appliedTerm = term;
         pending.forEach(this::reroute);

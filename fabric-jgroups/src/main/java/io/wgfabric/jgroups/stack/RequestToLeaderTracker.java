@@ -93,10 +93,7 @@ final class RequestToLeaderTracker {
         }
     }
 
-    /**
-     * Queues a read or membership change request for this member's {@code RaftCore}. Returns false if the mailbox is
-     * full.
-     */
+    /** Queues a request for this member's {@code RaftCore}. Returns false if the mailbox is full. */
     boolean handleRequest(String from, RaftFrame.QueryRequest request) {
         ReplyAddress token = new ReplyAddress(from, request.requestId());
         RaftEvent event = switch (request.kind()) {
@@ -185,10 +182,6 @@ final class RequestToLeaderTracker {
         fail(query, new ReplicatedLogException(query.hasNoEffect() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN, message));
     }
 
-    /**
-     * Fails the pending requests that cannot have taken effect. These are reads, and membership changes that were never
-     * sent to a leader.
-     */
     void rejectIfNoEffect(ReplicatedLogException cause) {
         for (PendingLeaderRequest query : pending.values()) {
             if (query.index < 0 && query.hasNoEffect()) {

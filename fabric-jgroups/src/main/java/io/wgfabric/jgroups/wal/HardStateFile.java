@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file that stores a Raft member's term and vote, and the cluster and member that own the data. Term and vote are
+ * The file that stores a Raft member's term and vote. It also records the cluster and member names. Term and vote are
  * written atomically and synced before any response is sent (dissertation section 3.8). The term never decreases, and a
  * vote never changes within a term. A new file marks the member as on probation, because it started without data.
  */
@@ -59,10 +59,7 @@ final class HardStateFile {
         write(newTerm, newVote, false);
     }
 
-    /**
-     * Durably writes the Raft term and vote. {@code onProbation} records that this member must not vote because it lost
-     * its disk.
-     */
+    /** Durably writes the Raft term, the vote and a "must not vote" flag. A member that lost its disk sets the flag. */
     void write(long newTerm, @Nullable String newVote, boolean onProbation) throws IOException {
         if (newTerm < term) {
             throw new IllegalArgumentException("term cannot decrease from " + term + " to " + newTerm);

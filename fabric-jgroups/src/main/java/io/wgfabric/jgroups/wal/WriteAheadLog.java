@@ -81,8 +81,9 @@ public final class WriteAheadLog implements Closeable {
         SnapshotStore.StoredSnapshot stored = snapshots.latest();
         long index = stored == null ? 0 : stored.meta().index();
         if (log.baseIndex() > index) {
-            throw new CorruptDataException(disk + ": the log starts after index " + log.baseIndex()
-                    + " but the latest snapshot is " + (stored == null ? "missing" : "at index " + index));
+            throw new CorruptDataException(
+                    disk + ": Raft log entries are lost: the log starts after index " + log.baseIndex()
+                            + " but the latest snapshot is " + (stored == null ? "missing" : "only at index " + index));
         }
         if (stored == null) {
             return;
@@ -94,7 +95,7 @@ public final class WriteAheadLog implements Closeable {
         }
     }
 
-    /** Returns the label that identifies the owner of a data directory. Its format is {@code cluster/member}. */
+    /** Returns the string {@code cluster/member}. It identifies the Raft member that a data directory belongs to. */
     public static String owner(String cluster, String self) {
         return cluster + "/" + self;
     }

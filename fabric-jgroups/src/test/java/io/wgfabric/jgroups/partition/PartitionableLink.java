@@ -65,10 +65,7 @@ record PartitionableLink(int low, int high) {
                 .sum();
     }
 
-    /**
-     * Returns all ways to renumber the interchangeable Raft members. Members 1 (leader) and 2 (JGroups coordinator)
-     * keep their numbers.
-     */
+    /** Returns the permutations of the member numbers. Members 1 (leader) and 2 (JGroups coordinator) stay fixed. */
     private static List<int[]> permutations(int members) {
         List<int[]> permutations =
                 new ArrayList<>(List.of(IntStream.rangeClosed(0, members).toArray()));

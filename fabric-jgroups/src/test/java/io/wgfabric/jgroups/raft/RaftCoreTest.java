@@ -23,7 +23,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests a single Raft core, usually member a of the voters a, b and c, by feeding it messages directly. */
+/** Tests a single {@link RaftCore} by passing messages to it directly. */
 class RaftCoreTest {
     private static final VoterConfiguration ABC = VoterConfiguration.of(List.of("a", "b", "c"));
     private static final RaftSettings SETTINGS = RaftSettings.defaults().withFixedTiming(300, 60);

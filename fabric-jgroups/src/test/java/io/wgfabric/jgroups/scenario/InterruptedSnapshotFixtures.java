@@ -23,7 +23,7 @@ final class InterruptedSnapshotFixtures {
     private final Path directory;
     private final SortedMap<String, byte[]> before;
 
-    /** Captures the directory's contents. Call before the installation. */
+    /** Reads the directory's files into memory. Call before the snapshot is installed. */
     InterruptedSnapshotFixtures(Path directory) throws IOException {
         this.directory = directory;
         this.before = readFiles();
@@ -83,10 +83,7 @@ final class InterruptedSnapshotFixtures {
         }
     }
 
-    /**
-     * Simulates a crash at the given step of writing a snapshot. Replaces the directory's files with those that the
-     * crash would leave.
-     */
+    /** Replaces the directory's files with those left by an interrupted snapshot write. */
     void restoreState(int state) throws IOException {
         Map<String, byte[]> contents = intermediateStates().get(state);
         for (String name : readFiles().keySet()) {

@@ -24,7 +24,7 @@ class LogRepairScenariosTest extends RaftScenarioTestBase {
         cluster.heal();
     }
 
-    /** Tests that a heartbeat does not make a follower commit stale entries from an old leader (section 3.5). */
+    /** Tests that a heartbeat does not make a follower commit stale entries. See Raft dissertation section 3.5. */
     @Test
     void s07_heartbeatDoesNotCommitOldLeadersSuffix() {
         createStaleSuffix("tail");

@@ -29,8 +29,8 @@ class MembershipScenariosTest extends RaftScenarioTestBase {
     }
 
     /**
-     * Tests that a new leader delays a membership change until it is safe. It must first commit the previous change and
-     * an entry of its own term (section 4.1).
+     * Tests that a new leader commits a pending membership change before starting another. It must also commit an entry
+     * of its own term first (Raft dissertation section 4.1).
      */
     @Test
     void s15_newLeaderCommitsPendingAdditionBeforeRemoval() {
@@ -64,9 +64,9 @@ class MembershipScenariosTest extends RaftScenarioTestBase {
     }
 
     /**
-     * Tests that a new member starts an election when no other member can win one. D has the most recent log but is not
-     * a voter according to it. A cannot be elected without D, and B lacks entries that A has, so D must lead briefly.
-     * Section 4.2.2 describes the same for a leader that is being removed.
+     * Tests that a new member breaks an election deadlock. D has the most recent log but is not a voter according to
+     * it. A cannot be elected without D, and B lacks entries that A has, so D must lead briefly. Section 4.2.2
+     * describes the same for a leader that is being removed.
      */
     @Test
     void newMemberWithMostRecentLogUnblocksElection() {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 /** Tests Raft under disk failures and process pauses. Section numbers refer to Ongaro's dissertation. */
 class RaftFaultScenariosTest extends RaftScenarioTestBase {
 
-    /** Verifies that a leader halts when its disk is full. The partial write must be discarded (section 3.8). */
+    /** Tests that a leader discards a partial write after its disk fills up. See Raft dissertation section 3.8. */
     @Test
     @Tag("host")
     void s18_partialWriteOnFullDiskIsDiscarded() throws IOException {

@@ -132,7 +132,7 @@ public final class FabricClient {
     }
 
     /**
-     * Returns a client that reports possibly stale reads to the listener. These are reads that no quorum confirmed. The
+     * Returns a client that calls the listener after each read that no quorum confirmed. Such a read may be stale. The
      * new client shares this client's connections.
      */
     public FabricClient withStaleListener(Runnable listener) {
@@ -189,7 +189,7 @@ public final class FabricClient {
         return call("POST", nodePath(node) + "/rotate", null, NodeInfo.class);
     }
 
-    /** Allows a node to renew a long-expired certificate. Such a certificate cannot be renewed automatically. */
+    /** Authorizes the renewal of a node's expired certificate. Needed once automatic renewal is refused. */
     public ManagerResponse<NodeInfo> renewNode(String node) {
         return call("POST", nodePath(node) + "/renew", null, NodeInfo.class);
     }

@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Keeps an API client in sync with a credential file. The file's ID token, CA and manager addresses can change.
- * Thread-safe.
+ * Holds an API client that is configured from a credential file. It picks up changes to the file's ID token, CA and
+ * manager addresses. Thread-safe.
  */
 final class OperatorApiConnection {
     private final Path file;

@@ -86,7 +86,7 @@ public record WgQuickServerConfig(
             List<Address> addresses =
                     allowed.stream().filter(isHost).map(Prefix::address).toList();
             if (addresses.isEmpty()) {
-                String hint = "check that this is the server's configuration file";
+                String hint = "check that this file configures the WireGuard server, not a client";
                 throw parseError(peer.line, "peer has no host address in " + pools + "; " + hint);
             }
             String baseName = peer.name.isEmpty() ? toNodeName("device " + addresses.get(0)) : peer.name;

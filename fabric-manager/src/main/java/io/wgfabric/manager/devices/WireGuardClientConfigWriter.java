@@ -34,8 +34,8 @@ public final class WireGuardClientConfigWriter {
             Pattern.compile("[0-9].*|con|prn|aux|nul|(com|lpt)[0-9]|all|default|lo", Pattern.CASE_INSENSITIVE);
 
     /**
-     * A placeholder IPv6 address for IPv4-only devices. It is not routed, and keeps IPv6 traffic from bypassing the
-     * tunnel. Without an IPv6 address, NetworkManager leaks IPv6 around a full tunnel.
+     * A dummy IPv6 address that prevents IPv6 leaks on IPv4-only devices. It is not routed. Without an IPv6 address,
+     * NetworkManager sends IPv6 traffic around a full tunnel.
      */
     private static final Address PLACEHOLDER_IPV6 = Address.parse("fd77:6766:6162::1");
 

@@ -33,7 +33,7 @@ public record RestRequest(
         /** A connection that ignores all callbacks. */
         Connection NOOP = new Connection() {};
 
-        /** Reports that the client authenticated as the given node or operator. */
+        /** Marks this connection as authenticated. {@code id} identifies the node or operator. */
         default void markAuthenticated(String id) {}
 
         /** Disables the timeout for the current response. */

@@ -231,7 +231,8 @@ public final class OpenIdClient {
         try {
             claims = validator.validate(SignedJWT.parse(idToken), nonce == null ? null : new Nonce(nonce));
         } catch (BadJWTException e) {
-            throw new SignInRejectedException("ID token has expired or was issued for another client or sign-in");
+            throw new SignInRejectedException(
+                    "ID token has expired, was issued for another client ID, or belongs to another sign-in attempt");
         } catch (JOSEException | ParseException | BadJOSEException e) {
             // An unknown key ID causes the keys to be fetched again, but this is rate-limited.
             if (e instanceof KeySourceException && !(e instanceof RateLimitReachedException)) {

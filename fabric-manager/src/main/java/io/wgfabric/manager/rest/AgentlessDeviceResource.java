@@ -84,7 +84,10 @@ final class AgentlessDeviceResource {
             GatewayKeys keys = context.devices()
                     .keysFor(node.id())
                     .orElseThrow(() -> new ProblemDetailsException(
-                            403, CommandRejection.Reason.NOT_ALLOWED, "only a gateway can fetch the gateway keys"));
+                            403,
+                            CommandRejection.Reason.NOT_ALLOWED,
+                            "cannot fetch the keys for serving agentless WireGuard clients:"
+                                    + " this node is not configured as their gateway"));
             exchange.sendJson(200, keys);
         } catch (CryptoException e) {
             throw NodeResource.secretsUnavailable();

@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 final class ClonedNodeDetector {
     private static final Logger LOGGER = System.getLogger(ClonedNodeDetector.class.getName());
 
-    /** How long an agent process is considered running after its last heartbeat. */
     private static final long WINDOW_NANOS = Duration.ofSeconds(90).toNanos();
 
     private final Map<NodeId, RecentAgentProcesses> histories = new ConcurrentHashMap<>();

@@ -76,7 +76,7 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.fabric().log().rejectedMessageCount());
         gauge(
                 "fabric.audit.rejections.pending",
-                "Number of pending audit log entries for rejected requests; similar rejections share one entry",
+                "Number of summaries of rejected requests waiting to be written to the audit log",
                 c -> c.refusals().pendingCount());
         counter(
                 "fabric.netmap.drifts",
@@ -96,7 +96,7 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.fabric().clock().skew().map(StatusResource::toSeconds).orElse(0.0));
         gauge(
                 "fabric.state.time.skew.seconds",
-                "Seconds by which the replicated state's timestamp is ahead of the managers' clocks",
+                "Seconds by which the latest time recorded in the cluster state is in the future; normally 0",
                 c -> {
                     Instant clusterTime = c.fabric().clock().clusterTime().orElse(null);
                     return StatusResource.toSeconds(

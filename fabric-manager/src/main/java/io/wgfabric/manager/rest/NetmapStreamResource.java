@@ -79,7 +79,9 @@ final class NetmapStreamResource {
         } catch (IllegalArgumentException e) {
             throw invalid("query parameters 'epoch' and 'revision' must be non-negative integers");
         }
-        throw invalid("query parameters 'epoch' and 'revision' must be set together; 'signer'"
-                + " requires both and must be the thumbprint of a netmap signing key");
+        throw invalid(
+                epoch == null || revision == null
+                        ? "to resume the stream, set both query parameters 'epoch' and 'revision'"
+                        : "query parameter 'signer' must be at most " + MAX_SIGNER_LENGTH + " characters");
     }
 }

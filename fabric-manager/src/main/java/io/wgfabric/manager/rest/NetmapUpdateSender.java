@@ -57,8 +57,8 @@ public final class NetmapUpdateSender implements AutoCloseable {
     private static final Duration MAX_BATCH_DELAY = Duration.ofMillis(500);
 
     /**
-     * The interval at which netmap updates are prepared while no client is connected. They are still signed, because
-     * many clients may connect at once and deltas are smaller than a full netmap.
+     * The batching delay for netmap updates when no agent is connected. Updates are still signed, because many agents
+     * may connect at once and deltas are smaller than a full netmap.
      */
     public static final Duration IDLE_BATCH_DELAY = Duration.ofSeconds(5);
 

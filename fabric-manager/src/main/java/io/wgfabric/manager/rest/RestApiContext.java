@@ -46,7 +46,7 @@ public record RestApiContext(
         return observedEndpoints.cloneDetector();
     }
 
-    /** Checks whether a node's netmap is out of date. Compares the reported netmap with this manager's version. */
+    /** Compares the netmap version in a node's heartbeat with this manager's version. */
     public void checkDrift(NodeId node, Heartbeat heartbeat, boolean direct) {
         FabricView view = fabric.view();
         netmaps.at(view, node, StateVersion.NONE)

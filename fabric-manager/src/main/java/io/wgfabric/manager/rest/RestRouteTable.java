@@ -133,16 +133,17 @@ final class RestRouteTable {
                         .query(
                                 "signer",
                                 String.class,
-                                "Thumbprint of the key that signed the node's latest netmap."
-                                        + " Omit this parameter to receive a full netmap.")
+                                "Thumbprint of the key that signed the node's latest netmap. If it matches the"
+                                        + " current signing key, the manager can send only the changes;"
+                                        + " otherwise it sends a full netmap.")
                         .produces("application/x-ndjson"),
                 route(POST, "/v1/heartbeat", nodes::heartbeat, NODE, PENDING)
                         .withSummary("Records a node's heartbeat and returns its observed endpoint.")
                         .query(
                                 "rest",
                                 boolean.class,
-                                "Let the node send fewer heartbeats: the manager checks that it is alive"
-                                        + " over the connection that streams its configuration updates.")
+                                "Set to true to ask for less frequent heartbeats. The manager then uses the"
+                                        + " node's open netmap stream to check that the node is online.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),
@@ -164,8 +165,8 @@ final class RestRouteTable {
                         .query("reason", String.class, "Reason for the removal.")
                         .query("keep-token", boolean.class, "Do not revoke the node's join token."),
                 route(POST, "/v1/nodes/{id}/keys", nodes::publishKey, ITSELF)
-                        .withSummary("Publishes a node's new WireGuard public key for one interface during key"
-                                + " rotation.")
+                        .withSummary("Publishes a new public key for one of a node's two WireGuard interfaces"
+                                + " during key rotation.")
                         .accepts(ApiRequests.PublishKeyRequest.class)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/preshared-keys", nodes::presharedKeys, ITSELF)
@@ -243,8 +244,8 @@ final class RestRouteTable {
                         .withoutIdempotencyKey()
                         .failsWith(403, 409),
                 route(POST, "/v1/devices/import", devices::importServer, ADMIN, MANAGER)
-                        .withSummary("Imports an existing WireGuard server. The cluster's gateways replace that"
-                                + " server, and its peers become devices (nodes without an agent).")
+                        .withSummary("Migrates an existing WireGuard server into the cluster."
+                                + " Its clients are added as agentless devices.")
                         .accepts(AgentlessDeviceMessages.DeviceImportRequest.class)
                         .withoutIdempotencyKey()
                         .returns(AgentlessDeviceMessages.GatewayList.class),
@@ -253,8 +254,7 @@ final class RestRouteTable {
                                 + " and the endpoint that those clients connect to.")
                         .returns(AgentlessDeviceMessages.GatewayList.class),
                 route(PUT, "/v1/gateways", devices::setGateways, ADMIN, MANAGER)
-                        .withSummary("Sets the gateways (nodes that accept agentless WireGuard clients),"
-                                + " or changes the endpoint or key that the gateways share.")
+                        .withSummary("Configures the gateways (nodes that accept agentless WireGuard clients).")
                         .accepts(AgentlessDeviceMessages.SetGatewaysRequest.class)
                         .withoutIdempotencyKey()
                         .returns(AgentlessDeviceMessages.GatewayList.class),
@@ -340,7 +340,8 @@ final class RestRouteTable {
                                 + " secrets) and re-encrypts the secrets with it.")
                         .returns(ApiResponses.SealingKeyRotationResponse.class),
                 route(POST, "/v1/time", status::setTime, ADMIN)
-                        .withSummary("Resets the time stored in the cluster state to match the managers' clocks.")
+                        .withSummary(
+                                "Resets the cluster's recorded time after a faulty clock has moved it into the future.")
                         .returns(ApiResponses.SetTimeResponse.class),
                 route(POST, "/v1/operators", operators::create, ADMIN, MANAGER)
                         .withSummary("Creates an operator (an API credential). The caller "

@@ -49,8 +49,8 @@ final class SigningKeyResource {
         SigningKeyType key = parseKey(exchange);
         Integer generation = exchange.parseBody(RetireKeyRequest.class).generation();
         if (generation == null) {
-            throw invalid("field 'generation' (the version of the key to retire) is required;"
-                    + " copy it from the field 'oldest' in GET /v1/signing-keys");
+            throw invalid("field 'generation' is required; set it to the key's oldest generation,"
+                    + " which GET /v1/signing-keys returns as 'oldest'");
         }
         respond(exchange, key, context.signing().retire(exchange.actor(), exchange.requestId(), key, generation));
     }

@@ -202,7 +202,7 @@ final class StatusResource {
                 .collect(Collectors.joining(","));
     }
 
-    /** Resets the replicated state's timestamp to match the managers' clocks. Handles {@code POST /v1/time}. */
+    /** Resets the clock of the Raft state machine to the managers' current time. Handles {@code POST /v1/time}. */
     void setTime(RestExchange exchange) {
         RequestId request = exchange.requestId();
         if (context.fabric().clock().clusterTime().isEmpty()) {
@@ -297,10 +297,7 @@ final class StatusResource {
         return duration.toMillis() / 1000.0;
     }
 
-    /**
-     * Returns how far in the future the replicated state's timestamp is. {@code clusterTime} is the current time. Zero
-     * if the timestamp is not in the future or {@code clusterTime} is null.
-     */
+    /** Returns how far the state machine's clock is ahead of {@code clusterTime}. Zero if it is not, or if unknown. */
     static Duration stateTimeSkew(FabricView view, @Nullable Instant clusterTime) {
         return clusterTime == null || !view.time().isAfter(clusterTime)
                 ? Duration.ZERO
@@ -318,8 +315,8 @@ final class StatusResource {
         return skew.compareTo(ClusterClock.MAX_SKEW) <= 0
                 ? null
                 : "the time in the cluster state is " + formatDuration(skew)
-                        + " ahead of the managers' clocks; until they catch up, join tokens and other time limits"
-                        + " do not expire; if the clocks are correct, run: fabric time set";
+                        + " ahead of the managers' clocks, which delays expiry (e.g. of join tokens);"
+                        + " if the clocks are correct, run: fabric time set";
     }
 
     private static String formatDuration(Duration duration) {

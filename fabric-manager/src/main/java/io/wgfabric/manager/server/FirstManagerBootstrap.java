@@ -19,7 +19,7 @@ import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
 
-/** The sole manager of a new or restored cluster. It holds the cluster's keys, so it needs no join token. */
+/** The credentials for bootstrapping the first manager of a new or restored cluster. No join token is needed. */
 record FirstManagerBootstrap(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X509Certificate certificate) {
 
     static FirstManagerBootstrap prepare(ClusterKeyring keyring, InstantSource clock) {

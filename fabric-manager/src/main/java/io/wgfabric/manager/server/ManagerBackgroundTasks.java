@@ -34,13 +34,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a manager's periodic background tasks. */
 final class ManagerBackgroundTasks implements AutoCloseable {
-    /**
-     * The interval of an idle manager's control loop. The loop runs the Raft leader's tasks and shares node heartbeats
-     * with the other managers.
-     */
     private static final Duration IDLE_TICK_INTERVAL = Duration.ofSeconds(1);
 
-    /** The duration of fast polling after a cluster state change. A change may need follow-up work. */
     private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(5);
 
     private static final Duration FLUSH_INTERVAL = Duration.ofSeconds(10);
@@ -275,10 +270,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         }
     }
 
-    /**
-     * Stops this manager after its removal from the cluster. Waits until it is no longer a Raft voter, because the
-     * others may need its vote.
-     */
+    /** Stops this manager once it is no longer a Raft voter. Until then, the other managers may need its vote. */
     private void stopOnceDemoted() {
         long now = System.nanoTime();
         Long since = removedAtNanos;

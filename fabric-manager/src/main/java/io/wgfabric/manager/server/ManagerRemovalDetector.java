@@ -78,9 +78,9 @@ final class ManagerRemovalDetector {
         if (removedAt != null) {
             StateVersion ownVersion = localVersion.get();
             String reason = removedAt.epoch() > ownVersion.epoch()
-                    ? "this manager was left out of a disaster recovery"
-                            + " (the cluster was recovered to epoch " + removedAt.epoch()
-                            + "; this manager is still in epoch " + ownVersion.epoch() + ")"
+                    ? "the cluster was rebuilt without this manager in a disaster recovery"
+                            + " (state epoch " + removedAt.epoch()
+                            + " replaced epoch " + ownVersion.epoch() + ")"
                     : "this manager is no longer a cluster member";
             throw new IOException(reason + "; delete its data directory and rejoin with a new token");
         }

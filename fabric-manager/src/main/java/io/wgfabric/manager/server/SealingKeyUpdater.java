@@ -92,8 +92,8 @@ final class SealingKeyUpdater {
         }
         try {
             if (!SealingKeyRotation.unsealsAll(view, newKey)) {
-                throw new CryptoException("cannot decrypt the cluster's secrets with the new encryption key "
-                        + "(sealing key) that this manager received; rotate that key again");
+                throw new CryptoException("cannot decrypt the cluster secrets with the newly received key;"
+                        + " run 'fabric server rotate-sealing-key' again");
             }
             file.replace(newKey);
             String message = "Saved the new sealing key (version {0}), which encrypts the cluster secrets";

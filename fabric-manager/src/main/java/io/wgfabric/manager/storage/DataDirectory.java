@@ -281,7 +281,7 @@ public final class DataDirectory implements AutoCloseable {
         write(SETTINGS, settings);
     }
 
-    /** Registers a new key file for deletion if setup fails. The file may be outside this directory. */
+    /** Records that setup created a key file. A failed setup deletes the file, even outside this directory. */
     public void markKeyFileCreated(Path file) {
         createdKeyFile = file;
     }

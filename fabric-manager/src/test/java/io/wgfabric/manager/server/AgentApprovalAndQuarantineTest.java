@@ -124,10 +124,7 @@ class AgentApprovalAndQuarantineTest extends ClusterTestBase {
         }
     }
 
-    /**
-     * Tests that an agent ignores subnet routes that it did not advertise. A compromised manager must not be able to
-     * expose a node's local networks.
-     */
+    /** Tests that a compromised manager cannot make an agent expose its local networks. */
     @Test
     void agentIgnoresRoutesNotAdvertisedLocally() throws Exception {
         join("web-1", Map.of("role", "peer"));
@@ -142,7 +139,8 @@ class AgentApprovalAndQuarantineTest extends ClusterTestBase {
 
             await().atMost(TIMEOUT)
                     .until(() -> new String(log.text(), StandardCharsets.UTF_8)
-                            .contains("to [192.0.2.0/24]: this host forwards only for its advertised routes []"));
+                            .contains("to [192.0.2.0/24]: this host forwards only to the routes that it advertises,"
+                                    + " currently []"));
             assertFalse(
                     Files.exists(root.resolve("web-1").resolve("forwarding.json")), "forwarding should not be enabled");
         }

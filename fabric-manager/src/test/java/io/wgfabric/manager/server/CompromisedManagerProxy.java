@@ -79,7 +79,6 @@ final class CompromisedManagerProxy implements AutoCloseable {
                 trust);
     }
 
-    /** Forwards later requests with this node's certificate instead of the manager's. */
     void impersonate(NodeStore node) throws IOException {
         upstreamClient = HttpClient.newBuilder().sslContext(tls(node)).build();
     }

@@ -151,7 +151,7 @@ final class TestManager implements AutoCloseable {
         return new TestManager(AccessLevel.ADMIN, stallTimeout, UNLIMITED);
     }
 
-    /** Starts a manager that allows only the given total number of unauthenticated requests. */
+    /** Starts a manager with a limit on unauthenticated requests. The limit never resets. */
     static TestManager start(int burst) {
         return new TestManager(AccessLevel.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, burst);
     }

@@ -32,7 +32,7 @@ public record ConnectionLimits(
         int maxAuthenticated,
         int maxPerPrincipal,
         int bodyKib) {
-    /** The ratio of a global limit to the corresponding limit for one client address. */
+    /** Limits each client IP address to 1/N of the server's buffer memory. */
     public static final int SOURCE_SHARE_DIVISOR = 4;
 
     private static final int HEAP_KIB =

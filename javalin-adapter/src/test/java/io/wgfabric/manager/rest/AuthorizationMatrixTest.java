@@ -79,10 +79,7 @@ class AuthorizationMatrixTest {
                 "permissions.txt has rows for routes that do not exist");
     }
 
-    /**
-     * Tests that every write endpoint documents the privileges that a caller could gain. A join token for a manager is
-     * one example.
-     */
+    /** Tests that the authorization table has a privilege escalation note for every write endpoint. */
     @Test
     void everyWriteRouteDocumentsPrivilegeEscalation() {
         for (String line : TABLE.subList(1, TABLE.size())) {

@@ -31,7 +31,7 @@ class SlowClientsTest {
     private static final int CLIENTS_PER_KIND = 20;
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    /** Half the idle timeout of an authenticated connection. */
+    /** How long to wait for unauthenticated connections to close. Authenticated ones may idle twice as long. */
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(15);
 
     /**

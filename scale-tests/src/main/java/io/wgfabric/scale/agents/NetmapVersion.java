@@ -20,7 +20,7 @@ public record NetmapVersion(long epoch, long revision, String signer) {
     private static final String EPOCH_FIELD = "\"epoch\":";
     private static final String REVISION_FIELD = "\"revision\":";
 
-    /** How many Base64 characters of a netmap to decode to find its version. Must be a multiple of four. */
+    /** The length of the netmap prefix that is searched for the version. In Base64 characters, so a multiple of 4. */
     private static final int PREFIX_LENGTH = 400;
 
     static NetmapVersion of(SignedNetmap signed) {
@@ -70,10 +70,7 @@ public record NetmapVersion(long epoch, long revision, String signer) {
         return epoch == 0 ? "" : "?epoch=" + epoch + "&revision=" + revision + signerParameter;
     }
 
-    /**
-     * Returns a copy without the signing key ID. A manager answers such a version with a full netmap instead of a
-     * delta.
-     */
+    /** Returns a version that makes a manager send a full netmap instead of a delta. */
     NetmapVersion withoutSigner() {
         return new NetmapVersion(epoch, revision, "");
     }

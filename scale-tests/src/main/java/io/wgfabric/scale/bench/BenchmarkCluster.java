@@ -127,8 +127,7 @@ final class BenchmarkCluster implements AutoCloseable {
     }
 
     /**
-     * Adds all members as Raft voters by sending requests to the first member. This runs as a separate process because
-     * the members are reachable only from their own network.
+     * Runs a helper process that makes every member a Raft voter. Members are reachable only from their own network.
      */
     public static void main(String[] clientAddresses) throws IOException {
         Await.until("the first member to become leader", () -> isLeader(clientAddresses[0]));

@@ -37,7 +37,6 @@ public final class BuildComparisonBenchmark {
     private static final int IDLE_SAMPLES = BenchmarkRun.intOption("samples", 5);
     private static final int COMMAND_REPETITIONS = 4;
 
-    /** The timeout for a launcher's first invocation, which builds the project. */
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(10);
 
     /** Runs a command repeatedly and prints its total user and system CPU time in seconds. */
@@ -117,7 +116,7 @@ public final class BuildComparisonBenchmark {
         report(run);
     }
 
-    /** Measures idle CPU usage on dedicated clusters that have had no load since they started. */
+    /** Measures the idle CPU usage of newly started clusters. */
     private void measureIdleCpu(BenchmarkRun run) throws IOException {
         Map<String, FabricCluster> smallClusters = new LinkedHashMap<>();
         Map<String, FabricCluster> largeClusters = new LinkedHashMap<>();

@@ -36,7 +36,7 @@ public final class CommitThroughputBenchmark {
             runner.measure(BenchmarkRun.intOption("rounds", 5), seconds, BenchmarkRun.intOption("warmup", 10));
             run.printTable(runner.table("commits", List.of(UPSTREAM, ETCD)));
             BenchmarkRun.print(
-                    "Each round measures each system for %d s, with the systems taking turns of 2 s."
+                    "Each system runs for %d s per round, split into 2 s slices that alternate with the other systems."
                             + " Values and ratios are medians of the per-round results. Writes use fsync,"
                             + " members use mutual TLS, and the client uses plaintext on loopback. %s",
                     seconds, run.describeMachine());

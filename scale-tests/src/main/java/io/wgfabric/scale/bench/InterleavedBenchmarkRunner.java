@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Benchmarks several running systems in turns. Short time slices make background load affect all of them alike. Each
- * system has its own load generator process, and ratios compare samples of the same round. Not thread-safe.
+ * Benchmarks several clusters by sending load to one at a time. Short time slices make background load affect all of
+ * them alike. Each has its own load generator process, and ratios compare samples of the same round. Not thread-safe.
  */
 final class InterleavedBenchmarkRunner implements AutoCloseable {
     private static final int SLICE_SECONDS = 2;
@@ -42,7 +42,7 @@ final class InterleavedBenchmarkRunner implements AutoCloseable {
         this.concurrencyLevels = List.copyOf(concurrencyLevels);
     }
 
-    /** Starts a load generator for a system. See {@link LoadGeneratorMain#main} for the arguments. */
+    /** Starts a load generator for a cluster under test. See {@link LoadGeneratorMain#main} for the arguments. */
     void addSystem(String system, String... arguments) throws IOException {
         Path log = run.workDirectory().resolve(system + "-client.log");
         generators.put(system, LoadGeneratorProcess.start(log, List.of(arguments)));

@@ -110,7 +110,7 @@ final class JoinLoadClient implements BenchmarkWriteClient {
         }
     }
 
-    /** Returns a client that sends join requests over the benchmark's RPC protocol instead of HTTPS. */
+    /** Returns a client that benchmarks joins through the manager's Java API. Requests use RPC instead of HTTPS. */
     static JoinLoadClient withEmbeddedApi(InetSocketAddress address) throws IOException {
         BenchmarkRpcClient rpcClient = new BenchmarkRpcClient(address);
         String status = rpcClient.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(5));

@@ -56,7 +56,7 @@ public final class JoinThroughputBenchmark {
             runner.measure(BenchmarkRun.intOption("rounds", 3), seconds, BenchmarkRun.intOption("warmup", 6));
             run.printTable(runner.table("ops", List.of(ETCD)));
             BenchmarkRun.print(
-                    "Each round measures each system for %d s, with the systems taking turns of 2 s."
+                    "Each system runs for %d s per round, split into 2 s slices that alternate with the other systems."
                             + " Values are medians of the per-round results."
                             + " Writes use fsync, and members use mutual TLS. %s",
                     seconds, run.describeMachine());

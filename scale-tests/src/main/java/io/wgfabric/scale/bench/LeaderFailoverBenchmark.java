@@ -90,7 +90,7 @@ public final class LeaderFailoverBenchmark {
                 FailoverSample sample = killLeader(kill, target.getKey(), target.getValue());
                 samples.add(sample);
                 BenchmarkRun.print(
-                        "leader kill %2d  %-6s  client on %-8s  outage %6.0f ms  "
+                        "leader kill %2d  system: %-6s  client connected to: %-8s  outage: %6.0f ms  "
                                 + "(normally %.0f ms between responses, load average %.1f)",
                         kill,
                         sample.system(),

@@ -95,7 +95,6 @@ public final class ManagerFootprintBenchmark {
                 .build();
     }
 
-    /** Loads a manager's state from disk. Runs in a child process, and prints a line when it is ready. */
     @SuppressWarnings("SystemOut") // the parent process reads standard output
     private static void runRestartedManager(Path directory, int members) throws IOException {
         try (JGroupsLog log = openLog(directory);

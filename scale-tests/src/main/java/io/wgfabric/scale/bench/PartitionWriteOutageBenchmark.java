@@ -261,8 +261,8 @@ public final class PartitionWriteOutageBenchmark {
         }
         run.printTable(table);
         BenchmarkRun.print(
-                "Values are the longest gap between acknowledged writes, measured from"
-                        + " isolating a member until all members have caught up. %s",
+                "Each value is the longest gap between acknowledged writes in one trial. A trial starts when"
+                        + " a member is isolated and ends when all members have caught up. %s",
                 run.describeMachine());
         run.writeResults(new BenchmarkResult(run.describeMachine(), BenchmarkCluster.etcdVersion(), samples));
     }

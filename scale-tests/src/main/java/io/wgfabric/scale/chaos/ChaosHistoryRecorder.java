@@ -81,8 +81,8 @@ final class ChaosHistoryRecorder {
     /** Records a linearizable read. Reports a violation if the revision is below {@code minRevision}. */
     void recordRead(long minRevision, long revision, String source) {
         if (revision < minRevision) {
-            recordViolation("stale read: " + source + " returned revision " + revision + ", but revision " + minRevision
-                    + " had already been read before this read started");
+            recordViolation("stale read: " + source + " returned revision " + revision + "; expected at least "
+                    + minRevision + ", which an earlier request had already seen");
         }
         highestRevision.accumulateAndGet(revision, Math::max);
     }

@@ -32,7 +32,6 @@ import org.jspecify.annotations.Nullable;
 final class ChaosWriteOperations {
     private ChaosWriteOperations() {}
 
-    /** One key pair shared by all nodes, since key strength is not under test. */
     private static final KeyPair TLS_KEYS = KeyPairs.generateP256();
 
     private static final Bytes CSR = Certificates.createCsr(TLS_KEYS);
@@ -233,10 +232,6 @@ final class ChaosWriteOperations {
             };
         }
 
-        /**
-         * Returns whether the response describes the node's present state instead of this request's outcome. That is
-         * the case for a "node not found" error after a quarantine or release.
-         */
         private boolean reflectsCurrentState(ApiResponse response) {
             return action != REMOVE && response.problemType().equals("node-unknown");
         }

@@ -18,7 +18,7 @@ public final class LatencyTarget {
 
     private LatencyTarget() {}
 
-    /** Logs a measured latency next to its target, and throws {@link AssertionError} if it is far too high. */
+    /** Checks a measured latency against its target. Logs both, and throws {@link AssertionError} above the limit. */
     @SuppressWarnings("SystemOut") // .ci/lib.sh collects these lines
     public static synchronized void check(String name, Duration target, Duration measured) {
         boolean met = measured.compareTo(target) <= 0;

@@ -109,10 +109,6 @@ final class AgentLoadTest {
         }
     }
 
-    /**
-     * Publishes a series of node endpoint changes. It uses each manager in turn, and waits until every agent has
-     * received a change before making the next.
-     */
     private CpuSample publishChanges(SimulatedAgentFleet fleet, FabricCluster cluster) throws IOException {
         List<String> apis = cluster.apiAddresses();
         LatencySeries acknowledged = report.series("change: request to acknowledgment");

@@ -135,7 +135,6 @@ final class ConcurrentJoinDriver {
         return PublicKey.of(bytes);
     }
 
-    /** Returns the audit log's request ID for a join. It is a hash of the client's request ID and public key. */
     private static String auditRequestId(JoinRequest request, KeyPair keyPair) {
         Bytes digest = Bytes.sha256(
                 request.request().text().getBytes(StandardCharsets.UTF_8),

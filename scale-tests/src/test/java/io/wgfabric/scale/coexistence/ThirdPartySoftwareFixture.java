@@ -241,7 +241,7 @@ public enum ThirdPartySoftwareFixture {
     private final String script;
 
     /**
-     * Defines a piece of software by its requirements and setup scripts.
+     * Creates a fixture for one third-party program.
      *
      * @param programs the required executables
      * @param configFiles the files and directories in {@code /etc} that the scripts modify

@@ -53,7 +53,6 @@ final class ClusterScaleTest {
     private static final Duration IDLE_DURATION = Duration.ofSeconds(Integer.getInteger("fabric.idle.seconds", 60));
     private static final Path OUTPUT_DIRECTORY = Path.of("target", "scale");
 
-    /** The number of repetitions of each measured event. This gives the report several samples of each. */
     private static final int REPEATS = 3;
 
     private final LoadTestReport report = new LoadTestReport(MANAGERS + " managers and " + PEERS

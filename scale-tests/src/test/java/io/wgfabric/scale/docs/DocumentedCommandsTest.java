@@ -105,7 +105,6 @@ final class DocumentedCommandsTest {
         assertAllParse(mentions, 80);
     }
 
-    /** Checks the number of setup commands in docs/COMPARISON.md. {@code RunbookTest} executes them. */
     @Test
     void comparisonPageCommandCountsAreCorrect() throws IOException {
         List<String> commands = MarkdownShellTranscript.read(ROOT.resolve("docs/COMPARISON.md")).entries().stream()

@@ -98,7 +98,6 @@ final class MarkdownShellTranscript {
         return List.copyOf(orphanedLines);
     }
 
-    /** Rewrites the file, replacing the commands and output of the given entries. */
     void rewrite(Map<Entry, Entry> replacements) throws IOException {
         if (replacements.isEmpty()) {
             return;

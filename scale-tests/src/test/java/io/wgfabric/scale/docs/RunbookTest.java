@@ -36,7 +36,7 @@ final class RunbookTest {
             Map.entry("The third disk", List.of("m3")),
             Map.entry("All disks", List.of("m1", "m2", "m3")));
 
-    /** The hosts that get a new address at the start of a section, keyed by section heading. */
+    /** The hosts whose IP address changes, keyed by runbook heading. It changes before that section runs. */
     private static final Map<String, List<String>> HOSTS_TO_RENUMBER =
             Map.of("Move the managers", List.of("m1", "m2", "m3"));
 

@@ -41,10 +41,7 @@ final class ShellTranscriptRunner implements AutoCloseable {
     /** Matches a log line of a manager or agent. */
     private static final Pattern LOG_LINE = Pattern.compile("[0-9-]{10}T[0-9:.]+Z (DEBUG|INFO|WARN|ERROR) .*");
 
-    /**
-     * The transcript values that mean "no specific output is expected". These are empty output, and {@code ?} for
-     * output not yet recorded.
-     */
+    /** The placeholders for unspecified command output in a document. {@code ?} means not yet recorded. */
     private static final Set<List<String>> UNSPECIFIED_OUTPUT = Set.of(List.of(), List.of("?"));
 
     private static final Pattern TOKEN = Pattern.compile("(server|peer) join --token (\\S{40,})");

@@ -151,10 +151,6 @@ final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
         table.addRow("policy reverted", awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4()));
     }
 
-    /**
-     * Asserts whether a client can reach the database. Checks both a real connection and the answer of {@code
-     * /v1/policy/explain}.
-     */
     private void assertAccess(boolean allowed, FabricNode client, int port) {
         String explain = "/v1/policy/explain?from=%s&to=%s&port=tcp/%d".formatted(client, db.v4(), port);
         assertEquals(allowed, policyAllows(explain), explain);

@@ -62,10 +62,6 @@ final class ExitNodeTest extends NamespaceTestBase {
     private final FabricNode peer;
     private final String rulesWithoutExitNode;
 
-    /**
-     * The expected value of the counter for packets that bypass the exit node. These are the packets sent on the uplink
-     * while no exit node was in use.
-     */
     private long leakBaseline;
 
     ExitNodeTest() {
@@ -80,7 +76,6 @@ final class ExitNodeTest extends NamespaceTestBase {
         host.nft(LEAK_COUNTERS.formatted(WEB_V6));
     }
 
-    /** Returns the peer's policy routing rules and its exit node routes. */
     private String routingRules() {
         return host.sh("for v in 4 6; do ip -$v rule; ip -$v route show table 5182 || :; done");
     }

@@ -72,15 +72,12 @@ public final class FabricNode {
         return machine;
     }
 
-    /**
-     * Returns the node's machine as a {@link LocalMachine}. The node must run as a plain process or in a network
-     * namespace.
-     */
+    /** Returns the test machine that runs this node as a child process. Throws if the node runs in a container. */
     public LocalMachine local() {
         return (LocalMachine) machine;
     }
 
-    /** Returns the node's machine, which must be a network namespace. */
+    /** Returns the network namespace in which this node runs. Throws if the node does not run in one. */
     public NamespaceHost host() {
         return (NamespaceHost) machine;
     }

@@ -85,7 +85,7 @@ public record JoinTimings(Duration admitted, Duration handshake, Map<Address, Du
         return file;
     }
 
-    /** Parses the output of the timing script. Returns empty until the output is complete. */
+    /** Parses timestamps recorded while a node joins. Returns empty until the output is complete. */
     static Optional<JoinTimings> parse(String output) {
         double start = -1;
         Map<String, Double> timestamps = new HashMap<>();

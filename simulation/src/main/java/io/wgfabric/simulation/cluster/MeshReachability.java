@@ -84,7 +84,7 @@ public record MeshReachability(
                 && targets.stream().noneMatch(failedTargets::contains);
     }
 
-    /** Returns whether every node has exactly one unique IPv4 address and one unique IPv6 address. */
+    /** Returns whether each node has its own IPv4 address and its own IPv6 address. It must have no others. */
     public boolean hasUniqueAddresses() {
         return nodes.values().stream()
                         .allMatch(nodeAddresses -> nodeAddresses.size() == 2 && !lacksAddressFamily(nodeAddresses))

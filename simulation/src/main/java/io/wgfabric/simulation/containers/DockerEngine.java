@@ -78,7 +78,7 @@ final class DockerEngine {
         return Map.of(CLUSTER_LABEL, cluster, OWNER_LABEL, owner(ProcessHandle.current()));
     }
 
-    /** Returns a unique ID for a process. It includes the host name and start time, because PIDs are reused. */
+    /** Returns an ID for the process that owns a Docker resource. Includes the start time because PIDs are reused. */
     private static String owner(ProcessHandle process) {
         long start = process.info().startInstant().map(Instant::toEpochMilli).orElse(0L);
         return hostName() + "/" + process.pid() + "/" + start;

@@ -196,7 +196,6 @@ public final class LinearizabilityChecker<S, I, O> {
         }
     }
 
-    /** Puts an operation's two events back into the event list. Reverses the order of removal. */
     private static void unlift(Event invocation) {
         if (invocation.returnEvent != null) {
             invocation.returnEvent.relink();

@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "lab",
         description = "Run a demo cluster on this host and test joins, leader"
-                + " failover, key rotation and token revocation. " + "Requires root, or Docker with --engine docker.",
+                + " failover, key rotation and token revocation. Requires root unless you pass --engine docker.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric lab", "  fabric lab --managers 3 --peers 5", "  fabric lab --engine docker"})
 public final class DemoClusterCommand implements Callable<Integer> {

@@ -35,7 +35,7 @@ import tools.jackson.databind.JsonNode;
  * recorded and the run continues; a step that cannot complete throws {@link TestClusterException}.
  */
 public final class DemoClusterScenarios {
-    /** The time after a handshake at which a WireGuard session expires. */
+    /** The lifetime of a WireGuard session. */
     private static final long MAX_HANDSHAKE_AGE_SECONDS = 180;
 
     /** The CPU scheduling weight given to a node while its packet loss is measured. It equals a manager's weight. */
@@ -92,7 +92,7 @@ public final class DemoClusterScenarios {
         step("2 Create join tokens", () -> {
             tokens.put(Role.MGMT, fabric.createToken(Role.MGMT, managers));
             tokens.put(Role.PEER, fabric.createToken(Role.PEER, peers));
-            return "one for the managers, one for " + peers + " peers";
+            return "one token for the managers, one for " + peers + " peers";
         });
         if (managers > 1) {
             step(
@@ -113,7 +113,8 @@ public final class DemoClusterScenarios {
             return report.check(
                     "Each join consumes one token use",
                     passed,
-                    "use counts of [manager token, peer token]: " + useCounts);
+                    "manager and peer tokens were used " + useCounts + " times; expected "
+                            + List.of(managers - 1, peers));
         });
         checkFullMesh("Full mesh after the joins");
         step("  Check WireGuard handshakes", this::checkHandshakes);
@@ -204,7 +205,10 @@ public final class DemoClusterScenarios {
                     peer.runChecked("wg", "show", "all", "public-key").out();
             boolean rotated = fabric.publicKeys(peer).stream().allMatch(interfaceKeys::contains)
                     && oldKeys.stream().noneMatch(interfaceKeys::contains);
-            report.check("Peer " + peer + " uses its new keys", rotated, "verified on both WireGuard interfaces");
+            report.check(
+                    "Peer " + peer + " uses its new keys",
+                    rotated,
+                    "expected 'wg show' to list the new public keys and none of the old ones");
             String details = pingStats + " (both directions)";
             return report.check("No packet loss during key rotation of " + peer, pingStats.lost() == 0, details);
         });
@@ -215,9 +219,9 @@ public final class DemoClusterScenarios {
             int uses = useCount(fabric.runCliJson("token", "list"), token);
             boolean unchanged = uses == 1 && listsAllNodes(fabric.manager());
             report.check(
-                    "Rejected join changes no state",
+                    "A rejected join does not change the cluster state",
                     unchanged,
-                    "checked that the token's use count and the node list are unchanged");
+                    "expected the token's use count and the node list to be unchanged");
             return output;
         });
         checkFullMesh("Full mesh after all scenarios");
@@ -258,7 +262,7 @@ public final class DemoClusterScenarios {
             if (machine instanceof NamespaceHost host) {
                 boolean clean = host.interfaces().size() == 2 && !Files.exists(host.dataDirectory());
                 String details = "expected no leftover network interface or data directory on " + host;
-                report.check("Rejected node leaves nothing behind", clean, details);
+                report.check("A node that fails to join cleans up its host", clean, details);
             }
             boolean passed = machine.awaitExit() == 1 && e.node().tailOutput(2).size() == 1 && output.contains(reason);
             return report.check(name, passed, output);

@@ -69,12 +69,12 @@ final class PrivateKeyLeakCheck {
         }
         // As a positive control, the scanner must find each key on its own node.
         boolean scannerWorks = ownKeysFound == nodes.size();
-        String details = "data and logs of " + nodes.size() + " nodes, memory of " + processes + " processes";
+        String details = "scanned data and logs of " + nodes.size() + " nodes, memory of " + processes + " processes";
         String unreliable = "the leak scan is unreliable: it should find each private key on the node that owns it,"
                 + " but found " + ownKeysFound + " of " + nodes.size();
         String result = !leaks.isEmpty() ? leaks.toString() : scannerWorks ? details : unreliable;
         report.check("Private keys never leave their node", leaks.isEmpty() && scannerWorks, result);
-        return "scanned " + details;
+        return details;
     }
 
     private static List<byte[]> privateKeys(FabricNode node) throws IOException {

@@ -25,13 +25,10 @@ final class PrivateKeyScanner {
     private final List<byte[]> secrets = new ArrayList<>();
     private final List<String> labels = new ArrayList<>();
 
-    /** Whether any private key starts with a given two-byte value. It lets a scan skip most positions quickly. */
+    /** A lookup table of the first two bytes of every secret. It lets a scan skip most positions quickly. */
     private final boolean[] firstPairs = new boolean[1 << (8 * PREFIX_BYTES)];
 
-    /**
-     * A second filter for skipping non-matching data. It is indexed by the third and fourth bytes of a secret. The
-     * first two are not selective enough, because leading zeros match most of memory.
-     */
+    /** A lookup table of the third and fourth bytes of every secret. Leading zeros alone match most of memory. */
     private final boolean[] secondPairs = new boolean[firstPairs.length];
 
     private int maxSecretLength;

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Installs the Debian packages that the test kit needs. */
+/** Installs the Debian packages that integration tests need. */
 public final class DebianPackageInstaller {
     private static final Duration INSTALL_TIMEOUT = Duration.ofMinutes(10);
 
@@ -45,7 +45,7 @@ public final class DebianPackageInstaller {
         }
     }
 
-    /** Pins wireguard-go to the newest available version. By default, apt does not select backports. */
+    /** Returns the {@code apt-get install} argument for a package. Selects the newest wireguard-go, even a backport. */
     private static String pinLatestVersion(String name) {
         String[] fields = name.equals("wireguard-go")
                 ? ExternalCommandRunner.run("apt-cache", "madison", name).out().split("\\|", -1)

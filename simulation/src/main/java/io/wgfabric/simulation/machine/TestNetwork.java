@@ -84,7 +84,6 @@ public abstract class TestNetwork implements AutoCloseable {
         }
     }
 
-    /** Starts and tracks a process, unless the network is closed. */
     final synchronized Process launch(Supplier<Process> starter) {
         requireOpen();
         processes.removeIf(child -> !child.isAlive());

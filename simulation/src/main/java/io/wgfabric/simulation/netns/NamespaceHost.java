@@ -19,7 +19,7 @@ public final class NamespaceHost extends LocalMachine {
     private volatile Address address;
     private volatile String savedRoutes = "";
 
-    /** The PID of the process that keeps this host's mount namespace alive. Zero if there is no such process. */
+    /** The PID of the process that keeps this host's overlayfs mounts alive. Zero if there is no such process. */
     private volatile long overlayPid;
 
     NamespaceHost(NamespaceNetwork network, String name, Address address) {

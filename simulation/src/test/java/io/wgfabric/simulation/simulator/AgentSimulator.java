@@ -83,7 +83,6 @@ final class AgentSimulator {
         }
     }
 
-    /** Sends a simulated agent the current netmap of its manager. */
     private void publish(SimulatedCluster cluster, SimulatedAgent agent) {
         SimulatedRaftMember member = cluster.member(agent.manager());
         SimulatedProcess process = member == null ? null : member.process();

@@ -29,7 +29,7 @@ public record SimulationAction(Kind kind, long seed) {
         WIPE,
         /** Skews a member's wall clock by seconds to decades, or corrects it. */
         CLOCK,
-        /** Checks that a connected majority makes progress during a lasting network partition. */
+        /** Keeps a network partition in place for a long time. The connected majority must still make progress. */
         ENDURE,
         /** Forces a Raft election among a subset of the members. Only that subset exchanges messages. */
         ELECT,

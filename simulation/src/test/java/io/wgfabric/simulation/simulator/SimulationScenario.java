@@ -8,10 +8,7 @@ import java.util.SplittableRandom;
 /** The complete input of a simulation run, generated from one seed before the run starts. */
 public record SimulationScenario(long seed, SimulationProfile profile, List<SimulationAction> actions) {
 
-    /**
-     * One in this many simulations runs the real state machine and agents. Those are the runs whose seed is divisible
-     * by this number. The others test Raft alone.
-     */
+    /** The interval between seeds that simulate the real state machine and agents. Other seeds test Raft alone. */
     public static final int FULL_STACK_ONE_IN = 10;
 
     public static final int DEFAULT_ACTION_COUNT = 500;

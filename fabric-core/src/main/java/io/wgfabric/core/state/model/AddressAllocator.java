@@ -189,8 +189,8 @@ public record AddressAllocator(
     }
 
     /**
-     * Returns the earliest expiry of a delay on reusing an IP address. Considers only the given IP family. Null if
-     * there is none.
+     * Returns the next time at which a released IP address becomes reusable. Considers only the given IP family. Null
+     * if no address is waiting.
      */
     public @Nullable HoldExpiry earliestExpiry(boolean v4) {
         HoldExpiry first = expiryQueue.ceilingKey(HoldExpiry.first(v4));

@@ -34,10 +34,7 @@ public record CommandEnvelope(
      */
     public static final Instant MAX_TIME = Instant.parse("2200-01-01T00:00:00Z");
 
-    /**
-     * The upper limit for the {@code running} timestamp. It exceeds {@link #MAX_TIME}, the latest time at which the
-     * uptime clock can start.
-     */
+    /** The highest accepted value of the cluster's uptime clock. That clock can start as late as {@link #MAX_TIME}. */
     private static final Instant MAX_UPTIME = Instant.parse("2400-01-01T00:00:00Z");
 
     public CommandEnvelope {
@@ -53,7 +50,7 @@ public record CommandEnvelope(
         }
     }
 
-    /** Wraps a command without recording the cluster's uptime. This is the log format before feature level 3. */
+    /** Creates a command envelope in the oldest log format. Before feature level 3, it had no cluster uptime. */
     public CommandEnvelope(Instant time, Actor actor, RequestId request, Command command) {
         this(time, actor, request, command, null);
     }

@@ -84,7 +84,7 @@ public record FabricState(
         return requests.uptime() == null ? time : requests.uptime();
     }
 
-    /** Returns the nodes that serve other nodes, ordered by ID. These are managers, hubs and subnet routers. */
+    /** Returns all managers, hubs and subnet routers, ordered by ID. */
     public List<Node> routers() {
         return nodeTable.routers().stream().map(nodes()::get).toList();
     }

@@ -236,7 +236,6 @@ public final class AuthFilter {
         return new ApiCaller.Member(node, view.stateVersion(), remoteAddress);
     }
 
-    /** Returns when the node was last readmitted to the cluster by an operator. {@link Instant#EPOCH} means never. */
     private static Instant readmittedAt(Node node) {
         return node.status().since().isAfter(node.joined()) ? node.status().since() : Instant.EPOCH;
     }
@@ -251,7 +250,7 @@ public final class AuthFilter {
         }
     }
 
-    /** Counts a rejected request for the audit log. */
+    /** Adds one to the count of rejected requests. The count is reported in the audit log. */
     public void recordRejection(ApiCaller caller, String route) {
         rejections.record(route, Reason.NOT_ALLOWED, caller.remoteAddress());
     }

@@ -14,7 +14,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 public final class PermissiveClientTrustManager extends X509ExtendedTrustManager {
     private final X509Certificate ca;
 
-    /** Creates a TLS trust manager that advertises the given CA. Clients use it to choose a certificate. */
+    /** Creates a trust manager whose only accepted issuer is the given CA. TLS clients use it to pick a certificate. */
     public PermissiveClientTrustManager(X509Certificate ca) {
         this.ca = ca;
     }

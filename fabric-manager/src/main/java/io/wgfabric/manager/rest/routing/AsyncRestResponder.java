@@ -10,10 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Gives REST endpoints asynchronous access to the replicated state. It sends the responses to reads and changes without
- * blocking a thread.
- */
+/** Sends REST responses asynchronously. No thread blocks while the replicated state is read or changed. */
 public final class AsyncRestResponder {
     /** How long a read waits for quorum confirmation before it falls back to the local state. */
     private static final long QUORUM_READ_TIMEOUT_MILLIS = 2_000;
@@ -105,8 +102,8 @@ public final class AsyncRestResponder {
     }
 
     /**
-     * Reads the cluster state for a REST request. A peer gets the local copy. Other callers get the latest state from
-     * the leader.
+     * Reads the cluster state at a consistency level that depends on the REST caller. A peer gets the local copy. Other
+     * callers get the latest state from the leader.
      */
     public CompletionStage<ReadResult> readForCaller(RestExchange exchange) {
         boolean peer = exchange.caller() instanceof ApiCaller.Member member

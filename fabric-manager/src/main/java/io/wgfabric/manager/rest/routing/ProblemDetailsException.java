@@ -39,7 +39,7 @@ public final class ProblemDetailsException extends RuntimeException {
         return new ProblemDetailsException(503, ProblemType.OVERLOADED, detail);
     }
 
-    /** Reports a parser's {@link IllegalArgumentException} as an invalid request. Otherwise returns its result. */
+    /** Runs a parser and returns its result. An {@link IllegalArgumentException} becomes an invalid request error. */
     public static <T> T validated(Supplier<T> parser) {
         try {
             return parser.get();

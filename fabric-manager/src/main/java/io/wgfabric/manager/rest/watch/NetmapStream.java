@@ -36,7 +36,7 @@ public final class NetmapStream {
     /** The publication time of the oldest unsent netmap change. Null if all changes have been sent. */
     private @Nullable Long pendingSinceNanos;
 
-    /** The publication time of the oldest netmap change being sent. Null if none is being sent. */
+    /** When the netmap update in flight was published. For a batch, this is the earliest time. Null if idle. */
     private @Nullable Long sendingSinceNanos;
 
     private volatile NetmapUpdate.WatchPosition position;

@@ -8,14 +8,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends liveness probes on an idle node's netmap stream. This lets the node send fewer heartbeats. The node's HTTP
- * library acknowledges probes, not its agent. Probing therefore stops unless heartbeats keep requesting it, so a node
- * whose agent hangs goes offline. Times are monotonic nanoseconds. Thread-safe.
+ * Sends liveness probes to a node while its netmap stream is idle. This lets the node send fewer heartbeats. The node's
+ * HTTP library acknowledges probes, not its agent. Probing therefore stops unless heartbeats keep requesting it, so a
+ * node whose agent hangs goes offline. Times are monotonic nanoseconds. Thread-safe.
  */
 public final class NetmapStreamKeepalive {
-    /**
-     * How long the manager keeps sending keepalive probes after a node's last heartbeat. Allows for one lost heartbeat.
-     */
+    /** How long a node's request for keepalive probes stays valid. Allows for one lost heartbeat. */
     static final Duration LEASE =
             NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.multipliedBy(2).plus(NodePresenceTracker.HEARTBEAT_INTERVAL);
 

@@ -43,7 +43,6 @@ public final class NetmapUpdate {
     private final PublishedNetmap published;
     private volatile @Nullable EncodedUpdate full;
 
-    /** A cache of the last concatenation of netmap deltas. Most streams need the same deltas. */
     private volatile @Nullable ConcatenatedDeltas joined;
 
     public NetmapUpdate(PublishedNetmap published) {
