@@ -5,7 +5,7 @@ import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.nat.StunClient;
 import io.wgfabric.agent.nat.StunCodec;
 import io.wgfabric.agent.system.AgentClock;
-import io.wgfabric.agent.system.LogBackoff;
+import io.wgfabric.agent.system.LogMessageThrottle;
 import io.wgfabric.agent.underlay.EndpointDiscovery;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.underlay.UnderlayAddressFinder;
@@ -54,7 +54,7 @@ final class EndpointPublisher {
     private final Instant startedAt;
     private final EndpointDiscovery discovery = new EndpointDiscovery();
 
-    private @Nullable LogBackoff cloneWarningBackoff;
+    private @Nullable LogMessageThrottle cloneWarningBackoff;
 
     /** This host's addresses. Null if they need to be rediscovered, and always on a manager. */
     private @Nullable List<Address> addresses;
@@ -138,7 +138,7 @@ final class EndpointPublisher {
             boolean warn = e.is(ProblemType.NODE_IN_TWO_PLACES)
                     && (cloneWarningBackoff == null || cloneWarningBackoff.isDue(clock.nanoTime()));
             if (warn && cloneWarningBackoff == null) {
-                cloneWarningBackoff = new LogBackoff(clock.nanoTime());
+                cloneWarningBackoff = new LogMessageThrottle(clock.nanoTime());
             }
             Level level = warn ? Level.WARNING : Level.DEBUG;
             LOGGER.log(level, "Failed to report the endpoints of this node: {0}", e.getMessage());

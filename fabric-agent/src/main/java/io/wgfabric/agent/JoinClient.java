@@ -3,10 +3,10 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
-import io.wgfabric.agent.system.LogBackoff;
+import io.wgfabric.agent.system.LogMessageThrottle;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.UdpPortAvailabilityChecker;
-import io.wgfabric.agent.underlay.AttachedSubnets;
+import io.wgfabric.agent.underlay.LocalSubnets;
 import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
@@ -98,7 +98,7 @@ public final class JoinClient {
      * @throws NetworkConfigException if WireGuard is unavailable on this host
      */
     public static JoinResponse join(NodeStore store, JoinOptions options) throws IOException {
-        return join(store, options, AttachedSubnets.attached(), null);
+        return join(store, options, LocalSubnets.attached(), null);
     }
 
     /**
@@ -107,13 +107,13 @@ public final class JoinClient {
      * @param onWait periodically receives a message that lists the managers being tried
      */
     public static JoinResponse join(NodeStore store, JoinOptions options, Consumer<String> onWait) throws IOException {
-        return join(store, options, AttachedSubnets.attached(), onWait);
+        return join(store, options, LocalSubnets.attached(), onWait);
     }
 
     public static JoinResponse join(
             NodeStore store,
             JoinOptions options,
-            List<AttachedSubnets.AttachedAddress> attached,
+            List<LocalSubnets.AttachedAddress> attached,
             @Nullable Consumer<String> onWait)
             throws IOException {
         if (store.hasJoined()) {
@@ -165,9 +165,8 @@ public final class JoinClient {
 
     /** Fails if an overlay address pool in the join token overlaps a subnet attached to this host. */
     private static void requireNoOverlap(
-            JoinToken token, List<AttachedSubnets.AttachedAddress> attached, Set<String> overlayInterfaces) {
-        List<AttachedSubnets.PoolOverlap> overlaps =
-                AttachedSubnets.overlaps(token.pools(), attached, overlayInterfaces);
+            JoinToken token, List<LocalSubnets.AttachedAddress> attached, Set<String> overlayInterfaces) {
+        List<LocalSubnets.PoolOverlap> overlaps = LocalSubnets.overlaps(token.pools(), attached, overlayInterfaces);
         if (!overlaps.isEmpty()) {
             String advice = "; remove that subnet from this host, or choose another"
                     + " --pool for the cluster (the token was not used)";
@@ -235,7 +234,7 @@ public final class JoinClient {
     /** Sends the join request. If {@code onWait} is set, retries transient failures with the same request ID. */
     private static JoinResponse sendWithRetry(
             ControlPlaneClient client, JoinRequest request, @Nullable Consumer<String> onWait) {
-        LogBackoff backoff = null;
+        LogMessageThrottle backoff = null;
         while (true) {
             try {
                 String requestId = request.request().text();
@@ -248,7 +247,7 @@ public final class JoinClient {
                     onWait.accept("Waiting for a manager at " + String.join(", ", client.managers())
                             + "; if the managers have moved, rerun this command with --manager HOST");
                 }
-                backoff = backoff == null ? new LogBackoff(System.nanoTime()) : backoff;
+                backoff = backoff == null ? new LogMessageThrottle(System.nanoTime()) : backoff;
                 ControlPlaneClient.sleepBeforeRetry();
             }
         }

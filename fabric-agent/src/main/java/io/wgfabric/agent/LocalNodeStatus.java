@@ -4,7 +4,7 @@ import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.firewall.FirewallConflictDetector;
 import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.system.NetworkConfigException;
-import io.wgfabric.agent.underlay.AttachedSubnets;
+import io.wgfabric.agent.underlay.LocalSubnets;
 import io.wgfabric.agent.wireguard.ObservedInterface;
 import io.wgfabric.agent.wireguard.ObservedPeer;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
@@ -137,7 +137,7 @@ public record LocalNodeStatus(
 
     private static List<String> collectWarnings(
             NodeStore store, Netmap netmap, IdentityStore.Identity identity, String interfaceName) throws IOException {
-        List<String> messages = new ArrayList<>(warnings(netmap, interfaceName, AttachedSubnets.attached()));
+        List<String> messages = new ArrayList<>(warnings(netmap, interfaceName, LocalSubnets.attached()));
         store.hostSettings().quarantineReason().ifPresent(reason -> messages.add("tunnels are down: " + reason));
         findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
         firewallConflicts(netmap, identity).stream()
@@ -162,7 +162,7 @@ public record LocalNodeStatus(
 
     /** Returns a one-line warning if packets to other nodes bypass the overlay. */
     public static Optional<String> findRouteLeak(Netmap netmap, NodeId self) {
-        return AttachedSubnets.findRouteLeak(netmap, self);
+        return LocalSubnets.findRouteLeak(netmap, self);
     }
 
     /** Finds the host firewall rules that block overlay traffic. Both incoming and forwarded traffic count. */
@@ -184,10 +184,10 @@ public record LocalNodeStatus(
     }
 
     public static List<String> warnings(
-            Netmap netmap, String interfaceName, List<AttachedSubnets.AttachedAddress> addresses) {
-        return AttachedSubnets.overlaps(netmap.pools(), addresses, WireGuardBackendFactory.allInterfaces(interfaceName))
+            Netmap netmap, String interfaceName, List<LocalSubnets.AttachedAddress> addresses) {
+        return LocalSubnets.overlaps(netmap.pools(), addresses, WireGuardBackendFactory.allInterfaces(interfaceName))
                 .stream()
-                .map(AttachedSubnets.PoolOverlap::text)
+                .map(LocalSubnets.PoolOverlap::text)
                 .toList();
     }
 

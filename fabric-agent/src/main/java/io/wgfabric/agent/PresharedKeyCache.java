@@ -4,7 +4,7 @@ import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.client.NetmapStreamClient;
 import io.wgfabric.agent.wireguard.PresharedKey;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -140,8 +140,8 @@ final class PresharedKeyCache {
     private void fetch() {
         try {
             List<PeerPair> missing = missing();
-            for (int from = 0; from < missing.size(); from += Limits.MAX_PSKS_PER_REQUEST) {
-                fetch(missing.subList(from, Math.min(missing.size(), from + Limits.MAX_PSKS_PER_REQUEST)));
+            for (int from = 0; from < missing.size(); from += ClusterLimits.MAX_PSKS_PER_REQUEST) {
+                fetch(missing.subList(from, Math.min(missing.size(), from + ClusterLimits.MAX_PSKS_PER_REQUEST)));
             }
         } catch (ControlPlaneException e) {
             LOGGER.log(Level.DEBUG, "Cannot fetch PSKs; retrying: {0}", e.getMessage());

@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.ReconcilePeerSelector.PeerSubset;
+import io.wgfabric.agent.ChangedPeerTracker.PeerSubset;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.paths.PathSelector;
@@ -13,7 +13,7 @@ import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.underlay.MtuCalculator;
 import io.wgfabric.agent.underlay.RoamingDetector;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
-import io.wgfabric.agent.wireguard.HandshakePacer;
+import io.wgfabric.agent.wireguard.HandshakeRateLimiter;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.Reconciler;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reconciles the WireGuard interfaces and the host with the netmap. Every pass has four steps: {@link #observe},
- * {@link #plan}, {@link #apply} and {@link #report}. {@link ReconcilePeerSelector} decides whether a pass is full or
+ * {@link #plan}, {@link #apply} and {@link #report}. {@link ChangedPeerTracker} decides whether a pass is full or
  * incremental, and {@link ReconcileScheduler} decides when it runs.
  *
  * <p>Confined to the reconcile thread unless a method states otherwise.
@@ -93,9 +93,9 @@ final class ReconcileLoop {
     private final ReconcileScheduler scheduler;
     private final AgentClock clock;
 
-    private final ReconcilePeerSelector scope;
+    private final ChangedPeerTracker scope;
     private final PresharedKeyCache pskCache;
-    private final HandshakePacer handshakes;
+    private final HandshakeRateLimiter handshakes;
     private final PathSelector paths = new PathSelector();
     private final PingProber prober = new PingProber();
     private final PeerPathChangeNotifier signaler = new PeerPathChangeNotifier();
@@ -136,10 +136,10 @@ final class ReconcileLoop {
         this.routing = routing;
         this.scheduler = scheduler;
         this.clock = clock;
-        scope = new ReconcilePeerSelector(() -> tunnel.counters()
-                .map(packets -> new ReconcilePeerSelector.ActivityCounters(
+        scope = new ChangedPeerTracker(() -> tunnel.counters()
+                .map(packets -> new ChangedPeerTracker.ActivityCounters(
                         packets, store.hostSettings().settingsVersion())));
-        handshakes = new HandshakePacer(identity.node().text());
+        handshakes = new HandshakeRateLimiter(identity.node().text());
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
     }
 

@@ -2,7 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
-import io.wgfabric.agent.metrics.HeartbeatPeerStatusSelector;
+import io.wgfabric.agent.metrics.PeerStatusSampler;
 import io.wgfabric.agent.routing.SubnetReachabilityChecker;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
@@ -81,7 +81,7 @@ final class StatusReporter {
     private volatile @Nullable Instant lastContact;
 
     // This field and all that follow are confined to the reporter thread.
-    private final HeartbeatPeerStatusSelector sampler = new HeartbeatPeerStatusSelector();
+    private final PeerStatusSampler sampler = new PeerStatusSampler();
 
     private final IdleHeartbeatSuppressor suppressor = new IdleHeartbeatSuppressor();
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param epoch incremented by every recovery or restore, so that nodes reject messages from managers of an earlier
  *     epoch
  * @param level the feature level, whose commands all managers support; never decreases
- * @param pools the prefixes from which overlay addresses are allocated, at most {@code Limits.MAX_POOLS}
+ * @param pools the prefixes from which overlay addresses are allocated, at most {@code ClusterLimits.MAX_POOLS}
  * @param caCertificate the DER-encoded CA certificate; during a CA rotation, that of the old CA
  * @param mesh the mesh settings; null for {@link MeshSettings#DEFAULT}
  * @param preshared the PSK state; null for {@link PresharedKeyState#INITIAL}
@@ -77,7 +77,7 @@ public record Cluster(
 
     /**
      * Returns the recent versions of the access policy. The active one is last. There are at most {@code
-     * Limits.MAX_POLICY_VERSIONS}.
+     * ClusterLimits.MAX_POLICY_VERSIONS}.
      */
     public List<PolicyVersion> policyVersions() {
         return policies == null ? List.of() : policies;

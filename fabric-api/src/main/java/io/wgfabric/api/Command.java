@@ -48,7 +48,7 @@ public sealed interface Command {
     /**
      * Permanently removes a node, at its own or an operator's request. Rejected for the last active manager.
      *
-     * @param reason at most {@code Limits.MAX_REASON_LENGTH} characters
+     * @param reason at most {@code ClusterLimits.MAX_REASON_LENGTH} characters
      */
     record RemoveNode(NodeId node, String reason) implements Command {
         public RemoveNode {
@@ -61,9 +61,9 @@ public sealed interface Command {
      * Quarantines a node, which removes it from every other node's WireGuard configuration. Replaces an existing
      * quarantine that has an expiry. Rejected for a pending node and for the last active manager.
      *
-     * @param reason at most {@code Limits.MAX_REASON_LENGTH} characters
-     * @param period how long the quarantine lasts, from 1 second to {@code Limits.MAX_QUARANTINE_DURATION}, counted
-     *     from {@link FabricView#time}; null for no expiry
+     * @param reason at most {@code ClusterLimits.MAX_REASON_LENGTH} characters
+     * @param period how long the quarantine lasts, from 1 second to {@code ClusterLimits.MAX_QUARANTINE_DURATION}, counted
+     *     from {@link FabricStateView#time}; null for no expiry
      */
     record QuarantineNode(
             NodeId node, String reason, @Nullable Duration period) implements Command {
@@ -242,7 +242,7 @@ public sealed interface Command {
     /**
      * Replaces the tags of a node.
      *
-     * @param tags the complete new set: at most {@code Limits.MAX_TAGS} tags, each 1 to {@code Limits.MAX_TAG_LENGTH}
+     * @param tags the complete new set: at most {@code ClusterLimits.MAX_TAGS} tags, each 1 to {@code ClusterLimits.MAX_TAG_LENGTH}
      *     printable ASCII characters without spaces
      */
     record TagNode(NodeId node, SortedSet<String> tags) implements Command {

@@ -1,6 +1,6 @@
 package io.wgfabric.api;
 
-/** Thrown by {@link Outcome#orThrow} for a rejected command. A retry with the same request ID fails again. */
+/** Thrown by {@link CommandOutcome#orThrow} for a rejected command. A retry with the same request ID fails again. */
 public final class CommandRejectedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -1,6 +1,6 @@
 package io.wgfabric.api;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
@@ -50,7 +50,7 @@ public record CreateTokenRequest(
                 role, ttlSeconds, uses, allTags, address, ephemeral, notBefore, needsApproval, graceSeconds);
     }
 
-    /** Builds a join token request. Values are validated against {@link Limits} when the token is issued. */
+    /** Builds a join token request. Values are validated against {@link ClusterLimits} when the token is issued. */
     public static final class Builder {
         private Role role = Role.PEER;
         private @Nullable Long ttlSeconds;

@@ -15,7 +15,7 @@ import io.wgfabric.api.security.SigningKeyVersions;
 import java.time.Instant;
 import java.util.List;
 
-/** A change made by an accepted command. Events mostly carry IDs; look up the objects in a {@link FabricView}. */
+/** A change made by an accepted command. Events mostly carry IDs; look up the objects in a {@link FabricStateView}. */
 public sealed interface Event {
 
     record ClusterBootstrapped(ClusterId cluster) implements Event {}
@@ -29,7 +29,7 @@ public sealed interface Event {
     /** A node was modified, for example its keys, endpoints, state or rotation phase. */
     record NodeChanged(NodeId node) implements Event {}
 
-    /** A node left or was removed; {@link FabricView#removedNode} returns the details. */
+    /** A node left or was removed; {@link FabricStateView#removedNode} returns the details. */
     record NodeLeft(NodeId node) implements Event {}
 
     /** A node joined with a token. Appears only in an {@link EventBatch}, before the node's {@link NodeJoined}. */

@@ -16,13 +16,13 @@ public interface Fabric extends AutoCloseable {
      * rejection is a normal result, not an exception. The stage fails with {@link UnavailableException} if the cluster
      * cannot commit the command; retry with the same request ID, and the command takes effect at most once.
      */
-    CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command);
+    CompletionStage<CommandOutcome> submit(Actor actor, RequestId request, Command command);
 
-    /** Returns the local copy of the state, which may be stale; see {@link FabricView#revision}. */
-    FabricView view();
+    /** Returns the local copy of the state, which may be stale; see {@link FabricStateView#revision}. */
+    FabricStateView view();
 
     /** Returns an up-to-date copy of the state, which includes every command acknowledged before this call. */
-    CompletionStage<FabricView> freshView();
+    CompletionStage<FabricStateView> freshView();
 
     /**
      * Returns the node and token events after a position in the audit log. Waits until at least one newer command has
@@ -38,7 +38,7 @@ public interface Fabric extends AutoCloseable {
      * changes may be coalesced into one call, and calls never overlap. The listener must not block, because that delays
      * other listeners.
      */
-    Subscription watch(Consumer<FabricView> listener);
+    Subscription watch(Consumer<FabricStateView> listener);
 
     @Override
     void close();

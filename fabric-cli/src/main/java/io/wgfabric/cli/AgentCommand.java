@@ -129,7 +129,7 @@ abstract class AgentCommand implements Callable<Integer> {
         private @Nullable Integer sparePort;
 
         @Mixin
-        private SetupWithoutStartOption setupOnly = new SetupWithoutStartOption();
+        private SetupOnlyOption setupOnly = new SetupOnlyOption();
 
         @Override
         void readOptions(FastArgParser parser) {

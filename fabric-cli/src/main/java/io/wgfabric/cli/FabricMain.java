@@ -3,7 +3,7 @@ package io.wgfabric.cli;
 import static io.wgfabric.cli.LocalCliSocketConnection.SEPARATOR;
 import static io.wgfabric.cli.LocalCliSocketConnection.buildId;
 
-import io.wgfabric.agent.LibraryPreloader;
+import io.wgfabric.agent.StartupClassPreloader;
 import io.wgfabric.cli.LocalCliSocketConnection.Frame;
 import io.wgfabric.cli.LocalCliSocketConnection.FrameType;
 import io.wgfabric.cli.output.Terminal;
@@ -60,7 +60,7 @@ public final class FabricMain {
 
     private static int runAgent(String[] arguments) {
         TlsContexts.restrictToP256();
-        new LibraryPreloader(arguments[1].equals("join")).start();
+        new StartupClassPreloader(arguments[1].equals("join")).start();
         Optional<AgentCommand> command =
                 AgentCommand.tryParse(List.of(arguments).subList(1, arguments.length), System.getenv());
         return command.isPresent() ? command.get().run("fabric peer " + arguments[1]) : NOT_HANDLED;

@@ -14,7 +14,7 @@ import io.wgfabric.cli.admin.DnsCommand;
 import io.wgfabric.cli.admin.IpamCommand;
 import io.wgfabric.cli.admin.MeshSettingsCommand;
 import io.wgfabric.cli.admin.NodeCommand;
-import io.wgfabric.cli.admin.OperatorCommand;
+import io.wgfabric.cli.admin.OperatorCredentialCommand;
 import io.wgfabric.cli.admin.SigningKeyCommand;
 import io.wgfabric.cli.admin.TokenCommand;
 import io.wgfabric.cli.doctor.DoctorCommand;
@@ -64,7 +64,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     ApplyCommand.class,
     ApplyCommand.ExportCommand.class,
     ClusterStatusCommand.class,
-    OperatorCommand.class,
+    OperatorCredentialCommand.class,
     SigningKeyCommand.class,
     ClusterTimeCommand.class,
     AuditCommand.class,

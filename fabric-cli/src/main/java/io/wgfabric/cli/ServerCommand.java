@@ -2,7 +2,7 @@ package io.wgfabric.cli;
 
 import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.MeshSettings;
@@ -201,7 +201,7 @@ final class ServerCommand {
         private Topology topology = Topology.MESH;
 
         @Mixin
-        private SetupWithoutStartOption setupOnly = new SetupWithoutStartOption();
+        private SetupOnlyOption setupOnly = new SetupOnlyOption();
 
         @Override
         boolean exitsAfterStart() {
@@ -241,7 +241,7 @@ final class ServerCommand {
 
         private static void printTokens(ManagerServer server, PrintWriter out) {
             IssuedToken peer = issueToken(server, Role.PEER, 0);
-            IssuedToken manager = issueToken(server, Role.MGMT, Limits.MAX_MANAGERS - 1);
+            IssuedToken manager = issueToken(server, Role.MGMT, ClusterLimits.MAX_MANAGERS - 1);
             out.println("To add a peer (the token has unlimited uses and expires "
                     + peer.token().expires() + "):");
             out.println();
@@ -282,7 +282,7 @@ final class ServerCommand {
         private ManagerAddressOption managerOption = new ManagerAddressOption();
 
         @Mixin
-        private SetupWithoutStartOption setupOnly = new SetupWithoutStartOption();
+        private SetupOnlyOption setupOnly = new SetupOnlyOption();
 
         @Override
         boolean exitsAfterStart() {

@@ -10,7 +10,7 @@ import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
@@ -136,7 +136,7 @@ class ApplyCommandTest extends ClusterTestBase {
 
         assertTrue(plan.contains("~ node gw-1: routes []\n~ node db-1: routes [192.168.7.0/24]\n"), plan);
         assertEquals(NO_CHANGES, apply(manager, 0, reduced));
-        FabricView view = view(manager);
+        FabricStateView view = view(manager);
         Cluster state = view.cluster().orElseThrow();
         assertEquals(
                 List.of("admin"), view.operators().stream().map(Operator::name).toList());

@@ -2,7 +2,7 @@ package io.wgfabric.webui;
 
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
@@ -124,7 +124,7 @@ final class BrowserTestCluster implements AutoCloseable {
         TestCluster.submit(managers.get(0), command);
     }
 
-    FabricView view() {
+    FabricStateView view() {
         return managers.get(0).fabric().view();
     }
 

@@ -2,10 +2,10 @@ package io.wgfabric.core;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -63,14 +63,14 @@ public final class AgentlessDeviceService {
     private final ClusterKeyring keyring;
     private final RejectedRequestAggregator rejections;
     private final NodePresenceTracker presence;
-    private final Function<FabricView, Bytes> sealingKey;
+    private final Function<FabricStateView, Bytes> sealingKey;
 
     public AgentlessDeviceService(
             FabricStateReplica fabric,
             ClusterKeyring keyring,
             RejectedRequestAggregator rejections,
             NodePresenceTracker presence,
-            Function<FabricView, Bytes> sealingKey) {
+            Function<FabricStateView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.keyring = keyring;
         this.rejections = rejections;
@@ -110,7 +110,7 @@ public final class AgentlessDeviceService {
      *
      * @param exit whether to require that they are exit nodes
      */
-    public CompletionStage<FabricView> ensureGateways(boolean exit) {
+    public CompletionStage<FabricStateView> ensureGateways(boolean exit) {
         return fabric.freshView().thenCompose(view -> {
             if (gatewaySettings(view) != null) {
                 return CompletableFuture.completedStage(view);
@@ -134,7 +134,7 @@ public final class AgentlessDeviceService {
     }
 
     private CompletionStage<DeviceConfig> admit(
-            FabricView view,
+            FabricStateView view,
             Actor actor,
             RequestId request,
             @Nullable TokenId token,
@@ -163,14 +163,14 @@ public final class AgentlessDeviceService {
         RequestId derivedRequestId = new RequestId("device:" + id);
         return fabric.dryRun(actor, derivedRequestId, command)
                 .thenCompose(dryRun -> {
-                    if (token != null && dryRun instanceof Outcome.Rejected rejected) {
+                    if (token != null && dryRun instanceof CommandOutcome.Rejected rejected) {
                         rejections.record("join", rejected.rejection().reason(), actor.from());
                         throw new CommandRejectedException(rejected.rejection());
                     }
                     requireExitNodes(exit, gateways(view));
                     return fabric.submitOnce(actor, derivedRequestId, latest -> command);
                 })
-                .thenApply(Outcome::orThrow)
+                .thenApply(CommandOutcome::orThrow)
                 .thenApply(accepted -> config(fabric.view(), id, key, exit));
     }
 
@@ -183,7 +183,7 @@ public final class AgentlessDeviceService {
         }
     }
 
-    private DeviceConfig config(FabricView view, NodeId id, PublicKey key, boolean exit) {
+    private DeviceConfig config(FabricStateView view, NodeId id, PublicKey key, boolean exit) {
         Node device = view.node(id)
                 .orElseThrow(() -> invalid("this device was removed from the cluster before its configuration"
                         + " could be created; add the device again"));
@@ -209,7 +209,7 @@ public final class AgentlessDeviceService {
      * Returns the subnets that a WireGuard client should route through its tunnel. Its own subnets are excluded, as are
      * those that contain a gateway's endpoint, which would cause a routing loop.
      */
-    private static Stream<Prefix> remoteSubnets(FabricView view, Node device) {
+    private static Stream<Prefix> remoteSubnets(FabricStateView view, Node device) {
         List<Prefix> excluded = new ArrayList<>(device.routing().approved());
         gateways(view)
                 .forEach(gateway ->
@@ -258,7 +258,7 @@ public final class AgentlessDeviceService {
         });
     }
 
-    private AgentlessDeviceSpec toDevice(FabricView view, RequestId request, ImportedPeer peer) {
+    private AgentlessDeviceSpec toDevice(FabricStateView view, RequestId request, ImportedPeer peer) {
         NodeId id = DeterministicIdGenerator.node(
                 keyring.cluster(), peer.publicKey().toString(), request);
         Bytes psk = seal(view, AgentlessDeviceHandler.pskSecretName(id), peer.presharedKey());
@@ -267,7 +267,7 @@ public final class AgentlessDeviceService {
     }
 
     private CompletionStage<GatewayList> updateGateways(
-            Actor actor, RequestId request, Record spec, Function<FabricView, Command> command) {
+            Actor actor, RequestId request, Record spec, Function<FabricStateView, Command> command) {
         // Sealing is randomized, so a retry is identified by the request body rather than by the command.
         Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), JsonRecordCodec.write(spec));
         return fabric.submitOnce(actor, new RequestId("gateways:" + hash.hex()), view -> {
@@ -277,11 +277,11 @@ public final class AgentlessDeviceService {
                         throw invalid(String.valueOf(e.getMessage()));
                     }
                 })
-                .thenApply(Outcome::orThrow)
+                .thenApply(CommandOutcome::orThrow)
                 .thenApply(accepted -> list(fabric.view()));
     }
 
-    private InternalCommand.SetGateways setGatewaysCommand(FabricView view, SetGatewaysRequest spec) {
+    private InternalCommand.SetGateways setGatewaysCommand(FabricStateView view, SetGatewaysRequest spec) {
         GatewaySettings current = gatewaySettings(view);
         List<Node> nodes = selectGateways(view, spec);
         Bytes generatedKey = Bytes.of(SecretCipher.generateKey());
@@ -296,7 +296,7 @@ public final class AgentlessDeviceService {
                 List.of());
     }
 
-    private List<Node> selectGateways(FabricView view, SetGatewaysRequest spec) {
+    private List<Node> selectGateways(FabricStateView view, SetGatewaysRequest spec) {
         List<String> names = spec.nodes();
         if (names != null) {
             return names.stream()
@@ -313,7 +313,7 @@ public final class AgentlessDeviceService {
     }
 
     private static GatewaySettings mergeSettings(
-            FabricView view, SetGatewaysRequest spec, List<Node> nodes, PublicKey key, List<Address> addresses) {
+            FabricStateView view, SetGatewaysRequest spec, List<Node> nodes, PublicKey key, List<Address> addresses) {
         GatewaySettings current = gatewaySettings(view);
         String host = Optional.ofNullable(spec.host())
                 .or(() -> Optional.ofNullable(current).map(GatewaySettings::host))
@@ -327,7 +327,7 @@ public final class AgentlessDeviceService {
         return new GatewaySettings(key, host, Objects.requireNonNullElse(spec.port(), currentPort), addresses);
     }
 
-    public static GatewayList list(FabricView view) {
+    public static GatewayList list(FabricStateView view) {
         return new GatewayList(gateways(view).stream().map(Node::name).sorted().toList(), gatewaySettings(view));
     }
 
@@ -338,7 +338,7 @@ public final class AgentlessDeviceService {
      * @throws io.wgfabric.core.crypto.CryptoException if this manager cannot currently unseal the cluster's secrets
      */
     public Optional<GatewayKeys> keysFor(NodeId gateway) {
-        FabricView view = fabric.view();
+        FabricStateView view = fabric.view();
         return view.node(gateway)
                 .filter(node -> node.isActive() && node.isGateway())
                 .map(node -> new GatewayKeys(
@@ -351,11 +351,11 @@ public final class AgentlessDeviceService {
                                 .toList()));
     }
 
-    private static List<Node> gateways(FabricView view) {
+    private static List<Node> gateways(FabricStateView view) {
         return view.routers().stream().filter(Node::isGateway).toList();
     }
 
-    private static @Nullable GatewaySettings gatewaySettings(FabricView view) {
+    private static @Nullable GatewaySettings gatewaySettings(FabricStateView view) {
         return view.cluster().map(Cluster::gateways).orElse(null);
     }
 
@@ -365,17 +365,17 @@ public final class AgentlessDeviceService {
         return PublicKey.of(point);
     }
 
-    private @Nullable Bytes seal(FabricView view, String name, @Nullable Bytes secret) {
+    private @Nullable Bytes seal(FabricStateView view, String name, @Nullable Bytes secret) {
         return secret == null ? null : sealer(view).seal(name, secret.toArray());
     }
 
-    private @Nullable Bytes unseal(FabricView view, String name) {
+    private @Nullable Bytes unseal(FabricStateView view, String name) {
         return view.sealedSecret(name)
                 .map(ciphertext -> Bytes.of(sealer(view).unseal(name, ciphertext)))
                 .orElse(null);
     }
 
-    private SecretCipher sealer(FabricView view) {
+    private SecretCipher sealer(FabricStateView view) {
         return new SecretCipher(sealingKey.apply(view).toArray());
     }
 

@@ -1,9 +1,9 @@
 package io.wgfabric.core;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.RequestId;
@@ -136,8 +136,8 @@ public final class EmbeddedFabric implements AutoCloseable {
         Actor actor = Actor.system("bootstrap");
         SecretCipher cipher = new SecretCipher(sealingKey.toArray());
         Command command = ClusterKeyring.bootstrap(cluster, pools, cipher, admin, clock.instant());
-        Outcome outcome = await(fabric.submit(actor, new RequestId("bootstrap:" + cluster), command));
-        if (outcome instanceof Outcome.Rejected rejected
+        CommandOutcome outcome = await(fabric.submit(actor, new RequestId("bootstrap:" + cluster), command));
+        if (outcome instanceof CommandOutcome.Rejected rejected
                 && rejected.rejection().reason() == CommandRejection.Reason.ALREADY_BOOTSTRAPPED) {
             // Another member bootstrapped first, and its cluster has been replicated here.
             return;
@@ -149,7 +149,7 @@ public final class EmbeddedFabric implements AutoCloseable {
                 .orThrow();
     }
 
-    private static Outcome await(CompletionStage<Outcome> stage) {
+    private static CommandOutcome await(CompletionStage<CommandOutcome> stage) {
         try {
             return stage.toCompletableFuture().join();
         } catch (CompletionException e) {

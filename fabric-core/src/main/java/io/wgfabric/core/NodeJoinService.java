@@ -1,11 +1,11 @@
 package io.wgfabric.core;
 
 import io.wgfabric.api.Command.RemoveNode;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
@@ -62,7 +62,7 @@ public final class NodeJoinService {
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
     private final RejectedRequestAggregator rejections;
-    private final Function<FabricView, Bytes> sealingKey;
+    private final Function<FabricStateView, Bytes> sealingKey;
     private final InstantSource clock;
     private final Predicate<NodeId> isOffline;
 
@@ -71,7 +71,7 @@ public final class NodeJoinService {
             ClusterKeyring keyring,
             NetmapPublisher netmaps,
             RejectedRequestAggregator rejections,
-            Function<FabricView, Bytes> sealingKey,
+            Function<FabricStateView, Bytes> sealingKey,
             InstantSource clock,
             Predicate<NodeId> isOffline) {
         this.fabric = fabric;
@@ -179,7 +179,7 @@ public final class NodeJoinService {
             return commit(actor, requestId, command, tlsKey);
         }
         return fabric.dryRun(actor, requestId, command).thenCompose(dryRun -> {
-            if (dryRun instanceof Outcome.Rejected rejected) {
+            if (dryRun instanceof CommandOutcome.Rejected rejected) {
                 rejections.record("join", rejected.rejection().reason(), actor.from());
                 throw new CommandRejectedException(rejected.rejection());
             }
@@ -196,7 +196,7 @@ public final class NodeJoinService {
         return fabric.submitBatched(actor, requestId, command)
                 .thenApplyAsync(
                         outcome -> {
-                            if (outcome instanceof Outcome.Rejected && command.token() != null) {
+                            if (outcome instanceof CommandOutcome.Rejected && command.token() != null) {
                                 rejections.recordAudited(command.token());
                             }
                             Revision joinedAt = outcome.orThrow().revision();
@@ -223,7 +223,7 @@ public final class NodeJoinService {
         return new RequestId("join:" + hash.hex());
     }
 
-    private JoinResponse buildResponse(FabricView view, NodeId id, Revision minRevision, Bytes certificate) {
+    private JoinResponse buildResponse(FabricStateView view, NodeId id, Revision minRevision, Bytes certificate) {
         Node node = view.node(id)
                 .filter(member -> !member.isQuarantined())
                 .orElseThrow(() -> new CommandRejectedException(new CommandRejection(

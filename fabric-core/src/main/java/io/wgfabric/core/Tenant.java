@@ -1,9 +1,9 @@
 package io.wgfabric.core;
 
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.Outcome;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
@@ -21,7 +21,7 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>Issuing a tenant's first token switches the cluster to the hub-and-spoke topology and adds a rule to the access
  * policy; from then on, traffic that no rule allows is denied. A cluster therefore has at most
- * {@link Limits#MAX_POLICY_RULES} tenants.
+ * {@link ClusterLimits#MAX_POLICY_RULES} tenants.
  */
 public final class Tenant {
     private final Fabric fabric;
@@ -69,7 +69,7 @@ public final class Tenant {
     /** Creates the tenant. The command is idempotent, so a random request ID is safe. */
     private CompletionStage<Void> create(Actor actor) {
         return fabric.submit(actor, new RequestId("tenant:" + UUID.randomUUID()), new InternalCommand.AddTenant(tag))
-                .thenAccept(Outcome::orThrow);
+                .thenAccept(CommandOutcome::orThrow);
     }
 
     /** Returns this tenant's nodes from the local replica, sorted by ID. */

@@ -4,7 +4,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -57,14 +57,14 @@ public final class TokenIssuer {
                 .thenApplyAsync(
                         outcome -> {
                             outcome.orThrow();
-                            FabricView view = fabric.view();
+                            FabricStateView view = fabric.view();
                             Token token = view.token(id).orElseThrow();
                             return new IssuedToken(token, sign(view, token));
                         },
                         fabric.workers());
     }
 
-    private String sign(FabricView view, Token token) {
+    private String sign(FabricStateView view, Token token) {
         List<String> managers = view.managers().stream()
                 .filter(Node::isActive)
                 .map(Node::services)

@@ -10,9 +10,9 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
@@ -277,7 +277,7 @@ class EmbeddedFabricTest {
         JoinResponse online = join(request(token.text(), "stays", "j1"));
         JoinResponse offline = join(request(token.text(), "goes", "j2"));
         controller.tick();
-        now = now.plus(Limits.DEFAULT_EPHEMERAL_GRACE).minusMillis(1);
+        now = now.plus(ClusterLimits.DEFAULT_EPHEMERAL_GRACE).minusMillis(1);
         presence.recordHeartbeat(online.node().id(), convergedAt(Revision.ZERO));
         controller.tick();
         assertTrue(view().node(offline.node().id()).isPresent());
@@ -297,7 +297,7 @@ class EmbeddedFabricTest {
                 .phase();
     }
 
-    private FabricView view() {
+    private FabricStateView view() {
         return fabric.fabric().view();
     }
 

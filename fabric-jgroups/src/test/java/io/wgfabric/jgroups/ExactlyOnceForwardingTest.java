@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.OperatorId;
@@ -56,7 +56,7 @@ class ExactlyOnceForwardingTest {
             get(b.log().addVoter("b", TIMEOUT));
             get(b.log().addVoter("c", TIMEOUT));
             get(b.submit(SYSTEM, new RequestId("bootstrap"), bootstrap()));
-            List<CompletableFuture<Outcome>> firstAttempts = new ArrayList<>();
+            List<CompletableFuture<CommandOutcome>> firstAttempts = new ArrayList<>();
             for (int i = 0; i < COMMANDS; i++) {
                 firstAttempts.add(createToken(b, i));
                 if (i == COMMANDS / 2) {
@@ -66,9 +66,9 @@ class ExactlyOnceForwardingTest {
             }
             int completed = 0;
             for (int i = 0; i < COMMANDS; i++) {
-                Outcome original = outcome(firstAttempts.get(i));
-                Outcome retried = createToken(c, i).get(15, TimeUnit.SECONDS);
-                assertInstanceOf(Outcome.Accepted.class, retried, "command " + i);
+                CommandOutcome original = outcome(firstAttempts.get(i));
+                CommandOutcome retried = createToken(c, i).get(15, TimeUnit.SECONDS);
+                assertInstanceOf(CommandOutcome.Accepted.class, retried, "command " + i);
                 if (original != null) {
                     completed++;
                     assertEquals(original, retried, "command " + i);
@@ -88,7 +88,7 @@ class ExactlyOnceForwardingTest {
     }
 
     /** Waits for a request's result. Returns null if the outcome is unknown, and fails on any other error. */
-    private static @Nullable Outcome outcome(CompletableFuture<Outcome> future) throws Exception {
+    private static @Nullable CommandOutcome outcome(CompletableFuture<CommandOutcome> future) throws Exception {
         try {
             return future.get(15, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
@@ -98,7 +98,7 @@ class ExactlyOnceForwardingTest {
         }
     }
 
-    private static CompletableFuture<Outcome> createToken(FabricStateReplica fabric, int index) {
+    private static CompletableFuture<CommandOutcome> createToken(FabricStateReplica fabric, int index) {
         Command command = new InternalCommand.CreateToken(
                 TokenId.of(index), Role.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), null, false);
         return fabric.submit(SYSTEM, new RequestId("create-" + index), command).toCompletableFuture();

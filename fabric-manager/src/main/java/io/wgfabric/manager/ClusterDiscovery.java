@@ -1,11 +1,11 @@
 package io.wgfabric.manager;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
@@ -17,7 +17,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.RestApiContext;
+import io.wgfabric.manager.rest.RestApiDependencies;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import io.wgfabric.manager.storage.HostPort;
 import java.io.IOException;
@@ -159,7 +159,7 @@ final class ClusterDiscovery {
         return respond(body, request -> CompletableFuture.completedFuture(new DiscoveryResponse(members, null, null)));
     }
 
-    CompletionStage<RestResponse> handle(byte[] body, RestApiContext context) {
+    CompletionStage<RestResponse> handle(byte[] body, RestApiDependencies context) {
         return respond(
                 body, request -> context.fabric().freshView().thenCompose(view -> admit(request, view, context)));
     }
@@ -182,7 +182,7 @@ final class ClusterDiscovery {
     }
 
     private static CompletionStage<DiscoveryResponse> admit(
-            DiscoveryRequest request, FabricView view, RestApiContext context) {
+            DiscoveryRequest request, FabricStateView view, RestApiDependencies context) {
         Node existing = view.managers().stream()
                 .filter(node -> node.name().text().equals(request.name())
                         || (node.services() != null && node.services().api().equals(request.api())))
@@ -203,11 +203,12 @@ final class ClusterDiscovery {
                 new Command.RemoveNode(existing.id(), "replaced by a new manager after losing its data directory");
         return context.fabric()
                 .submit(ACTOR, new RequestId("succeeded:" + existing.id()), removal)
-                .thenApply(Outcome::orThrow)
+                .thenApply(CommandOutcome::orThrow)
                 .thenCompose(removed -> issueToken(request, context));
     }
 
-    private static CompletionStage<DiscoveryResponse> issueToken(DiscoveryRequest request, RestApiContext context) {
+    private static CompletionStage<DiscoveryResponse> issueToken(
+            DiscoveryRequest request, RestApiDependencies context) {
         return context.tokens()
                 .issue(ACTOR, new RequestId(request.nonce()), CreateTokenRequest.of(Role.MGMT, TOKEN_TTL, 1))
                 .thenApply(issued -> new DiscoveryResponse(null, issued.text(), null));

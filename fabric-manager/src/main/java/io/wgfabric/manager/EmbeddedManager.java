@@ -3,7 +3,7 @@ package io.wgfabric.manager;
 import io.wgfabric.agent.nat.StunCodec;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.UnavailableException;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Authorizer;
@@ -12,7 +12,7 @@ import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.RestApiContext;
+import io.wgfabric.manager.rest.RestApiDependencies;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
@@ -310,7 +310,7 @@ public final class EmbeddedManager implements AutoCloseable {
                 ReloadableKeyManager keyManager,
                 X509ExtendedTrustManager trust,
                 ServerSettings unused) {
-            RestApiContext context = restService.context();
+            RestApiDependencies context = restService.context();
             EmbeddedFabric embedded = new EmbeddedFabric(
                     context.fabric(), context.keyring(), context.netmaps(), context.refusals(), context.admission());
             if (authorizer != null) {
@@ -350,9 +350,9 @@ public final class EmbeddedManager implements AutoCloseable {
                     .sorted(Comparator.comparing(HostPort::toString))
                     .toList();
             this.secret = secret;
-            if (this.members.isEmpty() || this.members.size() > Limits.MAX_MANAGERS) {
+            if (this.members.isEmpty() || this.members.size() > ClusterLimits.MAX_MANAGERS) {
                 throw new IllegalArgumentException(
-                        "the list of manager addresses must have 1 to " + Limits.MAX_MANAGERS + " entries");
+                        "the list of manager addresses must have 1 to " + ClusterLimits.MAX_MANAGERS + " entries");
             }
             if (secret.length() < MIN_SECRET_LENGTH) {
                 throw new IllegalArgumentException("the secret must be at least " + MIN_SECRET_LENGTH

@@ -1,6 +1,6 @@
 package io.wgfabric.test;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
@@ -69,7 +69,7 @@ public final class TestPeer {
      * joined or is pending, quarantined or removed.
      */
     public Optional<Netmap> netmap(EmbeddedFabric fabric) {
-        FabricView view = fabric.fabric().view();
+        FabricStateView view = fabric.fabric().view();
         NetmapVerifier verifier =
                 new NetmapVerifier(fabric.keyring().cluster(), fabric.keyring()::trustBundle, view::time);
         return view.node(name)

@@ -9,14 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.EventBatch;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.UnavailableException;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
@@ -74,7 +74,7 @@ class EmbeddingApiTest {
         return await(fabric.tenant(tenant).issue(SHOP, newRequestId(), request));
     }
 
-    private Outcome submit(Command command) {
+    private CommandOutcome submit(Command command) {
         return await(fabric.fabric().submit(SHOP, newRequestId(), command));
     }
 
@@ -114,7 +114,7 @@ class EmbeddingApiTest {
                 List.of(tenantAddresses),
                 filter.stream().map(rule -> Set.copyOf(rule.from())).toList());
         assertEquals(2, fabric.tenant("acme").nodes().size());
-        assertInstanceOf(Outcome.Rejected.class, submit(new Command.SetMeshPolicy(MeshSettings.DEFAULT)));
+        assertInstanceOf(CommandOutcome.Rejected.class, submit(new Command.SetMeshPolicy(MeshSettings.DEFAULT)));
     }
 
     @Test
@@ -165,7 +165,8 @@ class EmbeddingApiTest {
 
     @Test
     void expiredCursorReportsMissedEvents() {
-        IntStream.range(0, Limits.MAX_AUDIT_ENTRIES).forEach(number -> submit(new Command.ReleaseNode(NodeId.of(7))));
+        IntStream.range(0, ClusterLimits.MAX_AUDIT_ENTRIES)
+                .forEach(number -> submit(new Command.ReleaseNode(NodeId.of(7))));
         EventBatch changes = fabric.fabric().changesAfter(AuditLogCursor.START).join();
         assertTrue(changes.missed());
         issueToken("acme");

@@ -30,7 +30,7 @@ public final class LocalNetworkMonitor {
     private boolean warnedAboutIpv6;
     private String lastLeak = "";
     private int cursor;
-    private List<AttachedSubnets.PoolOverlap> overlaps = List.of();
+    private List<LocalSubnets.PoolOverlap> overlaps = List.of();
 
     /** @param interfaceName the overlay interface, or null if the node has none, which disables monitoring */
     public LocalNetworkMonitor(@Nullable String interfaceName) {
@@ -46,7 +46,7 @@ public final class LocalNetworkMonitor {
             batch.add(nodes.get(Math.floorMod(cursor + i, nodes.size())).id());
         }
         String leak = hasHostInterface()
-                ? AttachedSubnets.findRouteLeak(netmap.filterMembers(member -> batch.contains(member.id())), self)
+                ? LocalSubnets.findRouteLeak(netmap.filterMembers(member -> batch.contains(member.id())), self)
                         .orElse("")
                 : "";
         if (!leak.isEmpty() && !leak.equals(lastLeak)) {
@@ -61,11 +61,11 @@ public final class LocalNetworkMonitor {
             return;
         }
         Set<String> overlayInterfaces = WireGuardBackendFactory.allInterfaces(interfaceName);
-        List<AttachedSubnets.AttachedAddress> addresses = AttachedSubnets.attached();
-        attached = AttachedSubnets.networks(addresses, overlayInterfaces);
-        physicalNetworks = AttachedSubnets.physicalNetworks(addresses, overlayInterfaces);
-        List<AttachedSubnets.PoolOverlap> current = AttachedSubnets.overlaps(pools, addresses, overlayInterfaces);
-        for (String message : AttachedSubnets.describeChanges(overlaps, current)) {
+        List<LocalSubnets.AttachedAddress> addresses = LocalSubnets.attached();
+        attached = LocalSubnets.networks(addresses, overlayInterfaces);
+        physicalNetworks = LocalSubnets.physicalNetworks(addresses, overlayInterfaces);
+        List<LocalSubnets.PoolOverlap> current = LocalSubnets.overlaps(pools, addresses, overlayInterfaces);
+        for (String message : LocalSubnets.describeChanges(overlaps, current)) {
             LOGGER.log(Level.WARNING, message);
         }
         overlaps = current;
@@ -81,7 +81,7 @@ public final class LocalNetworkMonitor {
         boolean needsIpv6 = !desired.addresses().stream().allMatch(Address::isV4);
         boolean ipv6Disabled = needsIpv6
                 && interfaceName != null
-                && AttachedSubnets.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackendFactory.allInterfaces(interfaceName));
+                && LocalSubnets.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackendFactory.allInterfaces(interfaceName));
         if (ipv6Disabled && !warnedAboutIpv6) {
             String message = "IPv6 is disabled on this host (net.ipv6.conf.default.disable_ipv6);"
                     + " using only IPv4 on the overlay";
@@ -95,9 +95,9 @@ public final class LocalNetworkMonitor {
     public Set<Address> addresses() {
         Set<String> overlayInterfaces =
                 interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
-        return AttachedSubnets.attached().stream()
+        return LocalSubnets.attached().stream()
                 .filter(entry -> !overlayInterfaces.contains(entry.interfaceName()))
-                .map(AttachedSubnets.AttachedAddress::address)
+                .map(LocalSubnets.AttachedAddress::address)
                 .collect(Collectors.toUnmodifiableSet());
     }
 

@@ -1,6 +1,6 @@
 package io.wgfabric.agent.underlay;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.net.Address;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -33,7 +33,7 @@ public final class UnderlayAddressFinder {
             for (InetAddress address : InetAddress.getAllByName(hostOf(advertise))) {
                 addresses.add(Address.of(address));
             }
-            return addresses.stream().limit(Limits.MAX_ENDPOINTS).toList();
+            return addresses.stream().limit(ClusterLimits.MAX_ENDPOINTS).toList();
         }
         for (String manager : managers) {
             Address source = sourceAddressFor(manager);
@@ -42,7 +42,7 @@ public final class UnderlayAddressFinder {
             }
         }
         addresses.addAll(globalAddresses());
-        return addresses.stream().limit(Limits.MAX_ENDPOINTS).toList();
+        return addresses.stream().limit(ClusterLimits.MAX_ENDPOINTS).toList();
     }
 
     /** Returns the source address that the routing table selects for a manager. No packet is sent. */
@@ -72,7 +72,7 @@ public final class UnderlayAddressFinder {
         List<Address> addresses = new ArrayList<>();
         try {
             for (NetworkInterface link : Collections.list(NetworkInterface.getNetworkInterfaces())) {
-                if (!link.isUp() || link.isLoopback() || AttachedSubnets.isTunnel(link)) {
+                if (!link.isUp() || link.isLoopback() || LocalSubnets.isTunnel(link)) {
                     continue;
                 }
                 for (InetAddress address : Collections.list(link.getInetAddresses())) {

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.agent.wireguard.DesiredPeer;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
-import io.wgfabric.agent.wireguard.HandshakePacer;
+import io.wgfabric.agent.wireguard.HandshakeRateLimiter;
 import io.wgfabric.agent.wireguard.InterfaceKeyAndPort;
 import io.wgfabric.agent.wireguard.ObservedInterface;
 import io.wgfabric.agent.wireguard.ObservedPeer;
@@ -79,7 +79,7 @@ final class MeshColdStartBenchmark implements AutoCloseable {
         final String name;
         final InterfaceKeyAndPort key = new InterfaceKeyAndPort(PrivateKey.generate(new SecureRandom()), 51820);
         final Address overlay;
-        final HandshakePacer pacer;
+        final HandshakeRateLimiter pacer;
         final Map<PublicKey, Long> connectMillis = new ConcurrentHashMap<>();
         final WireGuardBackend backend;
         ObservedInterface link = ObservedInterface.absent();
@@ -88,7 +88,7 @@ final class MeshColdStartBenchmark implements AutoCloseable {
             this.number = number;
             this.namespace = tag + "-" + number;
             this.name = tag + "-" + number + "-0";
-            this.pacer = new HandshakePacer(id());
+            this.pacer = new HandshakeRateLimiter(id());
             this.overlay = Address.parse("100.64." + number / 200 + "." + (1 + number % 200));
             this.backend = WireGuardBackendFactory.open(
                     name, Set.of(key.privateKey().publicKey()), List.of("ip", "netns", "exec", namespace));

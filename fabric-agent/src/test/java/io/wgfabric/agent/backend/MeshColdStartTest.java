@@ -2,7 +2,7 @@ package io.wgfabric.agent.backend;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.agent.wireguard.HandshakePacer;
+import io.wgfabric.agent.wireguard.HandshakeRateLimiter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests starting a mesh all at once, with more nodes than the limit on concurrent WireGuard handshakes. */
 @Tag("host")
 class MeshColdStartTest {
-    private static final int NODES = HandshakePacer.MAX_CONCURRENT + 4;
+    private static final int NODES = HandshakeRateLimiter.MAX_CONCURRENT + 4;
 
     @Test
     @Timeout(180)

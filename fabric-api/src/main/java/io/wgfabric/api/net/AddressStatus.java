@@ -1,6 +1,6 @@
 package io.wgfabric.api.net;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
@@ -31,7 +31,7 @@ public record AddressStatus(
         RESERVED,
         /** The address is reserved for a join token. The node that joins with that token gets it. */
         HELD,
-        /** The address was released recently and is not reused until {@link Limits#ADDRESS_COOL_DOWN} has passed. */
+        /** The address was released recently and is not reused until {@link ClusterLimits#ADDRESS_COOL_DOWN} has passed. */
         RESTING,
         /** The address can be allocated to any node. */
         FREE

@@ -1,6 +1,6 @@
 package io.wgfabric.api.node;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The cluster-wide settings for topology and automatic key rotation.
  *
  * @param rotateEvery the key age at which a node's keys are rotated automatically, from
- *     {@link Limits#MIN_KEY_ROTATION_INTERVAL} to {@link Limits#MAX_KEY_ROTATION_INTERVAL}; null to disable automatic
+ *     {@link ClusterLimits#MIN_KEY_ROTATION_INTERVAL} to {@link ClusterLimits#MAX_KEY_ROTATION_INTERVAL}; null to disable automatic
  *     rotation
  */
 public record MeshSettings(Topology topology, @Nullable Duration rotateEvery) {
@@ -19,11 +19,11 @@ public record MeshSettings(Topology topology, @Nullable Duration rotateEvery) {
     public MeshSettings {
         Objects.requireNonNull(topology);
         if (rotateEvery != null
-                && (rotateEvery.compareTo(Limits.MIN_KEY_ROTATION_INTERVAL) < 0
-                        || rotateEvery.compareTo(Limits.MAX_KEY_ROTATION_INTERVAL) > 0)) {
-            throw new IllegalArgumentException(
-                    "key rotation interval must be between " + Limits.MIN_KEY_ROTATION_INTERVAL.toSeconds()
-                            + " seconds and " + Limits.MAX_KEY_ROTATION_INTERVAL.toDays() + " days, or disabled");
+                && (rotateEvery.compareTo(ClusterLimits.MIN_KEY_ROTATION_INTERVAL) < 0
+                        || rotateEvery.compareTo(ClusterLimits.MAX_KEY_ROTATION_INTERVAL) > 0)) {
+            throw new IllegalArgumentException("key rotation interval must be between "
+                    + ClusterLimits.MIN_KEY_ROTATION_INTERVAL.toSeconds() + " seconds and "
+                    + ClusterLimits.MAX_KEY_ROTATION_INTERVAL.toDays() + " days, or disabled");
         }
     }
 }

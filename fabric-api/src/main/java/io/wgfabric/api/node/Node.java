@@ -1,6 +1,6 @@
 package io.wgfabric.api.node;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
@@ -32,7 +32,7 @@ public record Node(
      * @param addresses the overlay addresses, one for each address family that had a pool at the time
      * @param token the join token that was used; null if none was needed, as for the first manager
      * @param grace how long an ephemeral node can be offline before it is removed; null for
-     *     {@link Limits#DEFAULT_EPHEMERAL_GRACE}
+     *     {@link ClusterLimits#DEFAULT_EPHEMERAL_GRACE}
      * @param ttl how long after joining a device is removed; null for no expiry
      */
     public record Enrollment(
@@ -84,12 +84,12 @@ public record Node(
      * The endpoints at which a node is reachable and the traffic that it forwards.
      *
      * @param services the manager's service addresses; null for other nodes
-     * @param routing the forwarding configuration; null for {@link NodeRouting#NONE}
+     * @param routing the forwarding configuration; null for {@link NodeRoutingConfig#NONE}
      */
     public record Connectivity(
             NodeEndpoints endpoints,
             @Nullable ManagerEndpoints services,
-            @Nullable NodeRouting routing) {}
+            @Nullable NodeRoutingConfig routing) {}
 
     public enum State {
         ACTIVE,
@@ -131,12 +131,12 @@ public record Node(
 
     /** Returns how long this node can be offline before it is removed. Applies only to ephemeral nodes. */
     public Duration gracePeriod() {
-        return enrollment.grace == null ? Limits.DEFAULT_EPHEMERAL_GRACE : enrollment.grace;
+        return enrollment.grace == null ? ClusterLimits.DEFAULT_EPHEMERAL_GRACE : enrollment.grace;
     }
 
-    /** Returns this node's forwarding configuration, or {@link NodeRouting#NONE} if it has none. */
-    public NodeRouting routing() {
-        return connectivity.routing == null ? NodeRouting.NONE : connectivity.routing;
+    /** Returns this node's forwarding configuration, or {@link NodeRoutingConfig#NONE} if it has none. */
+    public NodeRoutingConfig routing() {
+        return connectivity.routing == null ? NodeRoutingConfig.NONE : connectivity.routing;
     }
 
     /**
@@ -225,7 +225,7 @@ public record Node(
         return new Node(id, name, tags, enrollment, status, keyState, updated);
     }
 
-    public Node withRouting(NodeRouting routing) {
+    public Node withRouting(NodeRoutingConfig routing) {
         return new Node(
                 id, name, tags, enrollment, status, keyState, new Connectivity(endpoints(), services(), routing));
     }

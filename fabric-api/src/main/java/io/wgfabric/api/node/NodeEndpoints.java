@@ -1,6 +1,6 @@
 package io.wgfabric.api.node;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import java.util.List;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The addresses and UDP ports at which a node's WireGuard interfaces are reachable. Immutable.
  *
- * @param addresses at most {@link Limits#MAX_ENDPOINTS} addresses in order of preference; empty if the node can only
+ * @param addresses at most {@link ClusterLimits#MAX_ENDPOINTS} addresses in order of preference; empty if the node can only
  *     connect outbound
  * @param mainPort the listen port of the main interface, 1 to 65535
  * @param sparePort the listen port of the spare interface, which must differ from the main port
@@ -41,8 +41,9 @@ public record NodeEndpoints(
 
     public NodeEndpoints {
         addresses = List.copyOf(addresses);
-        if (addresses.size() > Limits.MAX_ENDPOINTS) {
-            throw new IllegalArgumentException("a node can advertise at most " + Limits.MAX_ENDPOINTS + " endpoints");
+        if (addresses.size() > ClusterLimits.MAX_ENDPOINTS) {
+            throw new IllegalArgumentException(
+                    "a node can advertise at most " + ClusterLimits.MAX_ENDPOINTS + " endpoints");
         }
         if (mainPort == sparePort) {
             throw new IllegalArgumentException("main and spare interfaces must use different ports, because"

@@ -1,6 +1,6 @@
 package io.wgfabric.api.policy;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.PortRange;
 import java.util.ArrayList;
@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable. The constructor does not validate the policy; see {@link #validationError}.
  *
  * @param groups named lists of selectors, which cannot be nested; null if there are none
- * @param rules at most {@link Limits#MAX_POLICY_RULES} rules; their order does not affect what is allowed
- * @param tests at most {@link Limits#MAX_POLICY_TESTS} assertions that must hold for the policy to be accepted; may be
+ * @param rules at most {@link ClusterLimits#MAX_POLICY_RULES} rules; their order does not affect what is allowed
+ * @param tests at most {@link ClusterLimits#MAX_POLICY_TESTS} assertions that must hold for the policy to be accepted; may be
  *     null, in which case {@link #tests()} is empty
  */
 public record AccessPolicy(
@@ -68,10 +68,10 @@ public record AccessPolicy(
      * level.
      */
     public Optional<TemplatedMessage> validationError() {
-        if (rules.size() > Limits.MAX_POLICY_RULES || tests().size() > Limits.MAX_POLICY_TESTS) {
+        if (rules.size() > ClusterLimits.MAX_POLICY_RULES || tests().size() > ClusterLimits.MAX_POLICY_TESTS) {
             return Optional.of(TemplatedMessage.of(
                     "a policy can have at most %s rules and %s tests; use groups and tags to combine them",
-                    Limits.MAX_POLICY_RULES, Limits.MAX_POLICY_TESTS));
+                    ClusterLimits.MAX_POLICY_RULES, ClusterLimits.MAX_POLICY_TESTS));
         }
         SortedMap<String, List<PolicySelector>> definedGroups = groups == null ? Collections.emptySortedMap() : groups;
         for (String name : definedGroups.keySet()) {
@@ -112,12 +112,12 @@ public record AccessPolicy(
                                 .size()
                         : 1)
                 .sum();
-        return selectorCount <= Limits.MAX_POLICY_SELECTORS
+        return selectorCount <= ClusterLimits.MAX_POLICY_SELECTORS
                 ? Optional.empty()
                 : Optional.of(TemplatedMessage.of(
                         "after expanding groups, this policy lists %s nodes, tags and subnets, but the limit is %s;"
                                 + " use tags for large groups",
-                        selectorCount, Limits.MAX_POLICY_SELECTORS));
+                        selectorCount, ClusterLimits.MAX_POLICY_SELECTORS));
     }
 
     /** Returns every traffic source and destination named in this policy. Covers rules, tests and groups. */

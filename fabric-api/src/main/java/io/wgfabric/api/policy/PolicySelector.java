@@ -1,6 +1,6 @@
 package io.wgfabric.api.policy;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
@@ -58,7 +58,8 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
         return switch (colon < 0 ? "" : text.substring(0, colon)) {
             case "tag" ->
                 new PolicySelector(
-                        Kind.TAG, requireValue(text, !value.isBlank() && value.length() <= Limits.MAX_TAG_LENGTH));
+                        Kind.TAG,
+                        requireValue(text, !value.isBlank() && value.length() <= ClusterLimits.MAX_TAG_LENGTH));
             case "node" -> new PolicySelector(Kind.NODE, new NodeName(value).text());
             case "role" ->
                 new PolicySelector(

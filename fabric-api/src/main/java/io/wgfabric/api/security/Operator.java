@@ -1,7 +1,7 @@
 package io.wgfabric.api.security;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.OperatorId;
 import java.util.Locale;
 import java.util.Objects;
@@ -9,7 +9,7 @@ import java.util.Objects;
 /**
  * An API credential for a person or program, with a name and an access level.
  *
- * @param name the unique name, 1 to {@link Limits#MAX_TAG_LENGTH} characters
+ * @param name the unique name, 1 to {@link ClusterLimits#MAX_TAG_LENGTH} characters
  * @param secretHash the SHA-256 of the credential's secret; the secret itself is never stored
  */
 public record Operator(OperatorId id, String name, AccessLevel access, Bytes secretHash) {
@@ -17,8 +17,8 @@ public record Operator(OperatorId id, String name, AccessLevel access, Bytes sec
     public Operator {
         Objects.requireNonNull(id);
         Objects.requireNonNull(access);
-        if (secretHash.length() != 32 || name.isEmpty() || name.length() > Limits.MAX_TAG_LENGTH) {
-            throw new IllegalArgumentException("operator name must be 1 to " + Limits.MAX_TAG_LENGTH
+        if (secretHash.length() != 32 || name.isEmpty() || name.length() > ClusterLimits.MAX_TAG_LENGTH) {
+            throw new IllegalArgumentException("operator name must be 1 to " + ClusterLimits.MAX_TAG_LENGTH
                     + " characters and secret hash must be 32 bytes");
         }
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param revoked when the token was revoked, or null
  * @param nodes the current members that joined with this token
  * @param approval true if joining nodes need an operator's approval, otherwise null
- * @param grace how long its ephemeral nodes can be offline; null for {@code Limits.DEFAULT_EPHEMERAL_GRACE}
+ * @param grace how long its ephemeral nodes can be offline; null for {@code ClusterLimits.DEFAULT_EPHEMERAL_GRACE}
  */
 public record Token(
         TokenId id,

@@ -150,7 +150,8 @@ public final class ApplyCommand extends AbstractApiCommand {
 
     private Optional<Path> execute(ConfigChangePlan.Step step) throws IOException {
         if (step instanceof ConfigChangePlan.CreateOperatorStep create) {
-            var unused = OperatorCommand.create(client.api(), create.name(), create.access(), credentialFile(create));
+            var unused = OperatorCredentialCommand.create(
+                    client.api(), create.name(), create.access(), credentialFile(create));
             return Optional.of(credentialFile(create));
         }
         if (step instanceof ConfigChangePlan.CreateTokenStep create) {

@@ -12,7 +12,7 @@ import io.wgfabric.cli.admin.ClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.ClusterConfig.NodeConfig;
 import io.wgfabric.cli.admin.ClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.TimeFormat;
-import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.core.wire.AddressAllocationInfo;
 import io.wgfabric.core.wire.ApiResponses.DnsNameInfo;
 import io.wgfabric.core.wire.ApiResponses.DnsResponse;
 import io.wgfabric.core.wire.ApiResponses.MeshResponse;
@@ -53,7 +53,7 @@ final class CurrentClusterConfig {
 
     CurrentClusterConfig(FabricClient client) {
         pools = client.listPools().value().stream().map(PoolUsage::pool).toList();
-        for (AddressInfo row : client.listAddresses().value()) {
+        for (AddressAllocationInfo row : client.listAddresses().value()) {
             NodeName name = row.reservedFor();
             if (name != null && !name.equals(GatewaySettings.RESERVED_NAME)) {
                 reservations

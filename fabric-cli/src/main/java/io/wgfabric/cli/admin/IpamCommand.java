@@ -10,7 +10,7 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.AddressPoolOptions;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.core.wire.AddressAllocationInfo;
 import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.ManagerResponse;
 import java.io.IOException;
@@ -47,21 +47,21 @@ public final class IpamCommand {
         protected void run() throws IOException {
             FabricClient api = client.api();
             ManagerResponse<List<PoolUsage>> pools = api.listPools();
-            ManagerResponse<List<AddressInfo>> addresses = api.listAddresses();
+            ManagerResponse<List<AddressAllocationInfo>> addresses = api.listAddresses();
             ObjectNode ipam = JsonNodeFactory.instance.objectNode();
             ipam.set("pools", pools.json());
             ipam.set("addresses", addresses.json());
             printer.print(ipam, () -> table(pools.value(), addresses.value()));
         }
 
-        private static String table(List<PoolUsage> poolRows, List<AddressInfo> addressRows) {
+        private static String table(List<PoolUsage> poolRows, List<AddressAllocationInfo> addressRows) {
             TextTable pools = new TextTable("POOL", "SIZE", "LEASED", "RESERVED", "COOLDOWN");
             for (PoolUsage pool : poolRows) {
                 pools.row(pool.pool(), pool.size(), pool.leased(), pool.reserved(), pool.resting());
             }
             Instant now = Instant.now();
             TextTable addresses = new TextTable("ADDRESS", "STATE", "NODE", "RESERVED FOR", "AVAILABLE");
-            for (AddressInfo row : addressRows) {
+            for (AddressAllocationInfo row : addressRows) {
                 addresses.row(
                         row.address(),
                         TableCellFormatter.label(row.state()),

@@ -1,6 +1,6 @@
 package io.wgfabric.cli.support;
 
-import io.wgfabric.agent.underlay.AttachedSubnets;
+import io.wgfabric.agent.underlay.LocalSubnets;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import java.security.SecureRandom;
@@ -56,7 +56,7 @@ public final class AddressPoolOptions {
 
     public List<Prefix> pools() {
         List<Prefix> pools = new ArrayList<>();
-        pools.add(pool == null ? AttachedSubnets.firstFree(DEFAULT_CANDIDATES) : pool);
+        pools.add(pool == null ? LocalSubnets.firstFree(DEFAULT_CANDIDATES) : pool);
         switch (pool6) {
             case "none" -> {}
             case "auto" -> pools.add(randomUniqueLocal());

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Outcome;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
@@ -191,13 +191,13 @@ class AuditLogTailTest extends ClusterTestBase {
     void verifiesTruncatedLogAndReportsFirstEntry() throws Exception {
         ManagerServer server = cluster.init("m1");
         int overflow = 50;
-        List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
-        for (int i = 0; i < Limits.MAX_AUDIT_ENTRIES + overflow; i++) {
+        List<CompletableFuture<CommandOutcome>> outcomes = new ArrayList<>();
+        for (int i = 0; i < ClusterLimits.MAX_AUDIT_ENTRIES + overflow; i++) {
             outcomes.add(submitAsync(server, new Command.ReleaseNode(NodeId.of(7))));
         }
         outcomes.forEach(CompletableFuture::join);
         List<AuditEntry> retained = view(server).audit();
-        assertEquals(Limits.MAX_AUDIT_ENTRIES, retained.size());
+        assertEquals(ClusterLimits.MAX_AUDIT_ENTRIES, retained.size());
         String context = DataDirectory.operatorFile(cluster.dataDirectory("m1")).toString();
 
         // The oldest retained entry only supplies the starting hash.
@@ -220,10 +220,10 @@ class AuditLogTailTest extends ClusterTestBase {
     private static void submit(ManagerServer server, Command command) {
         await().atMost(TIMEOUT)
                 .ignoreExceptions()
-                .until(() -> submitAsync(server, command).join() instanceof Outcome.Accepted);
+                .until(() -> submitAsync(server, command).join() instanceof CommandOutcome.Accepted);
     }
 
-    private static CompletableFuture<Outcome> submitAsync(ManagerServer server, Command command) {
+    private static CompletableFuture<CommandOutcome> submitAsync(ManagerServer server, Command command) {
         return server.fabric()
                 .submit(Actor.system("test"), TestCluster.newRequestId(), command)
                 .toCompletableFuture();

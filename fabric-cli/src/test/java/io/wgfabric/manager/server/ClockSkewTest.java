@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
@@ -78,14 +78,14 @@ class ClockSkewTest extends ClusterTestBase {
                 .withCertificateLifetime(Duration.ofDays(3));
     }
 
-    private static Outcome submit(ManagerServer server, String requestId, Command command) {
+    private static CommandOutcome submit(ManagerServer server, String requestId, Command command) {
         return server.fabric()
                 .submit(Actor.system("test"), new RequestId(requestId), command)
                 .toCompletableFuture()
                 .join();
     }
 
-    private static void assertUnaffected(FabricView view, NodeId quarantined, @Nullable Instant quarantineEnd) {
+    private static void assertUnaffected(FabricStateView view, NodeId quarantined, @Nullable Instant quarantineEnd) {
         Duration timeError = Duration.between(Instant.now(), view.time()).abs();
         assertTrue(
                 timeError.compareTo(Duration.ofSeconds(30)) < 0,
@@ -122,7 +122,7 @@ class ClockSkewTest extends ClusterTestBase {
             clock.offset = skew;
             Command command = new InternalCommand.UpdateNode(
                     peer, view(first).node(peer).orElseThrow().endpoints(), null);
-            Outcome outcome = submit(third, "jumped" + skew, command);
+            CommandOutcome outcome = submit(third, "jumped" + skew, command);
             assertEquals(
                     outcome, submit(second, "jumped" + skew, command), "a retry should return the original outcome");
             for (ManagerServer server : List.of(first, second, third)) {

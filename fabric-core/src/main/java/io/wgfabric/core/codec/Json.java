@@ -3,8 +3,8 @@ package io.wgfabric.core.codec;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.Node;
@@ -44,7 +44,7 @@ public final class Json {
                 .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                 .addMixIn(Command.class, JsonTypeTags.CommandMixin.class)
                 .addMixIn(Event.class, JsonTypeTags.EventMixin.class)
-                .addMixIn(Outcome.class, JsonTypeTags.OutcomeMixin.class)
+                .addMixIn(CommandOutcome.class, JsonTypeTags.OutcomeMixin.class)
                 .addModule(valueTypesModule())
                 .build();
     }

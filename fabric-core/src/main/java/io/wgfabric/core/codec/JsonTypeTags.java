@@ -3,8 +3,8 @@ package io.wgfabric.core.codec;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.core.state.CommandRegistry;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -76,8 +76,8 @@ final class JsonTypeTags {
 
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "outcome")
     @JsonSubTypes({
-        @JsonSubTypes.Type(name = "accepted", value = Outcome.Accepted.class),
-        @JsonSubTypes.Type(name = "rejected", value = Outcome.Rejected.class),
+        @JsonSubTypes.Type(name = "accepted", value = CommandOutcome.Accepted.class),
+        @JsonSubTypes.Type(name = "rejected", value = CommandOutcome.Rejected.class),
     })
     interface OutcomeMixin {}
 }

@@ -10,7 +10,7 @@ import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.node.NodeRouting;
+import io.wgfabric.api.node.NodeRoutingConfig;
 import io.wgfabric.api.security.Actor;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,7 +38,7 @@ public record NodeJsonFormat(
         @Nullable Instant stateUntil,
         @Nullable Actor stateBy,
         @Nullable Duration grace,
-        @Nullable NodeRouting routing,
+        @Nullable NodeRoutingConfig routing,
         @Nullable Instant keysSince,
         @Nullable Duration ttl) {
 

@@ -1,7 +1,7 @@
 package io.wgfabric.core.codec;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.state.model.CommandEnvelope;
@@ -36,12 +36,12 @@ public final class StateCodec {
         return decode(bytes, CommandEnvelope.class, envelope -> envelope);
     }
 
-    public static byte[] encode(Outcome outcome) {
-        return Json.mapper().writerFor(Outcome.class).writeValueAsBytes(outcome);
+    public static byte[] encode(CommandOutcome outcome) {
+        return Json.mapper().writerFor(CommandOutcome.class).writeValueAsBytes(outcome);
     }
 
-    public static Outcome decodeOutcome(byte[] bytes) {
-        return decode(bytes, Outcome.class, outcome -> outcome);
+    public static CommandOutcome decodeOutcome(byte[] bytes) {
+        return decode(bytes, CommandOutcome.class, outcome -> outcome);
     }
 
     public static byte[] encode(FabricState state) {

@@ -2,7 +2,7 @@ package io.wgfabric.core.codec;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -64,7 +64,8 @@ record StateSnapshot(
         @Nullable AuditLogSnapshot routine) {
     private static final int VERSION = 1;
 
-    record CompletedRequest(IdempotencyTable.RequestKey asked, Bytes fingerprint, Outcome outcome, Instant time) {}
+    record CompletedRequest(
+            IdempotencyTable.RequestKey asked, Bytes fingerprint, CommandOutcome outcome, Instant time) {}
 
     record AuditLogSnapshot(long count, Bytes last, List<AuditEntry> entries) {
         static @Nullable AuditLogSnapshot of(AuditLogHashChain chain) {

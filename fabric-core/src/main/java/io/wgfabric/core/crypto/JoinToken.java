@@ -2,7 +2,7 @@ package io.wgfabric.core.crypto;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Prefix;
@@ -123,7 +123,7 @@ public record JoinToken(
                 || pin == null
                 || !claims.hasClaim(MANAGERS)
                 || managers.size() > MAX_MANAGERS
-                || pools.size() > Limits.MAX_POOLS
+                || pools.size() > ClusterLimits.MAX_POOLS
                 || managers.stream().anyMatch(Objects::isNull)
                 || notBefore == null
                 || expires == null) {

@@ -1,6 +1,6 @@
 package io.wgfabric.core.manager;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.net.Prefix;
@@ -62,17 +62,19 @@ public final class ClusterKeyring {
 
     private final ClusterId cluster;
     private final Duration nodeCertLifetime;
-    private final Supplier<FabricView> views;
-    private final Function<FabricView, SecretCipher> sealers;
+    private final Supplier<FabricStateView> views;
+    private final Function<FabricStateView, SecretCipher> sealers;
     private volatile DecryptedSigningKeys unsealed;
     private volatile TrustState trust;
 
     private ClusterKeyring(
-            Supplier<FabricView> views, Function<FabricView, SecretCipher> sealers, Duration nodeCertLifetime) {
+            Supplier<FabricStateView> views,
+            Function<FabricStateView, SecretCipher> sealers,
+            Duration nodeCertLifetime) {
         this.views = views;
         this.sealers = sealers;
         this.nodeCertLifetime = nodeCertLifetime;
-        FabricView view = views.get();
+        FabricStateView view = views.get();
         SecretCipher sealer = sealers.apply(view);
         cluster = view.cluster()
                 .orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"))
@@ -106,27 +108,29 @@ public final class ClusterKeyring {
     }
 
     /** Decrypts the cluster's private keys. Throws {@link CryptoException} if the key is wrong or there are none. */
-    public static ClusterKeyring open(FabricView view, SecretCipher sealer) {
+    public static ClusterKeyring open(FabricStateView view, SecretCipher sealer) {
         return open(view, sealer, CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
-    public static ClusterKeyring open(FabricView view, SecretCipher sealer, Duration nodeCertLifetime) {
+    public static ClusterKeyring open(FabricStateView view, SecretCipher sealer, Duration nodeCertLifetime) {
         return tracking(() -> view, ignored -> sealer, nodeCertLifetime);
     }
 
     /** Creates a keyring that stays up to date across key rotations. It decrypts the cluster's private keys. */
     public static ClusterKeyring tracking(
-            Supplier<FabricView> views, Function<FabricView, SecretCipher> sealers, Duration nodeCertLifetime) {
+            Supplier<FabricStateView> views,
+            Function<FabricStateView, SecretCipher> sealers,
+            Duration nodeCertLifetime) {
         return new ClusterKeyring(views, sealers, nodeCertLifetime);
     }
 
-    private static TrustState loadTrust(FabricView view) {
+    private static TrustState loadTrust(FabricStateView view) {
         return new TrustState(
                 view.signingKeyGenerations(SigningKeyType.AUTHORITY), TrustBundle.of(Netmap.caCertificates(view)));
     }
 
     private static DecryptedSigningKeys unsealKeys(
-            ClusterId cluster, TrustState trust, Duration nodeCertLifetime, FabricView view, SecretCipher sealer) {
+            ClusterId cluster, TrustState trust, Duration nodeCertLifetime, FabricStateView view, SecretCipher sealer) {
         SigningKeyVersions tokenKeys = view.signingKeyGenerations(SigningKeyType.TOKEN);
         SigningKeyVersions netmapKeys = view.signingKeyGenerations(SigningKeyType.CONFIG);
         List<PublicKey> verifyingKeys = new ArrayList<>();
@@ -154,7 +158,7 @@ public final class ClusterKeyring {
 
     /** Returns the latest signing keys. Falls back to the previous keys while the latest cannot be decrypted. */
     private DecryptedSigningKeys currentKeys() {
-        FabricView view = views.get();
+        FabricStateView view = views.get();
         DecryptedSigningKeys current = unsealed;
         if (isCurrent(view, current)) {
             return current;
@@ -176,18 +180,18 @@ public final class ClusterKeyring {
         }
     }
 
-    private static boolean isCurrent(FabricView view, DecryptedSigningKeys unsealed) {
+    private static boolean isCurrent(FabricStateView view, DecryptedSigningKeys unsealed) {
         return unsealed.tokenKeys().equals(view.signingKeyGenerations(SigningKeyType.TOKEN))
                 && unsealed.netmapKeys().equals(view.signingKeyGenerations(SigningKeyType.CONFIG))
                 && unsealed.caKeys().equals(view.signingKeyGenerations(SigningKeyType.AUTHORITY));
     }
 
-    private static Bytes publicKey(FabricView view, String name) {
+    private static Bytes publicKey(FabricStateView view, String name) {
         return view.publicKey(name)
                 .orElseThrow(() -> new CryptoException("public key '" + name + "' not found in the cluster state"));
     }
 
-    private static PrivateKey privateKey(FabricView view, SecretCipher sealer, String name, String algorithm) {
+    private static PrivateKey privateKey(FabricStateView view, SecretCipher sealer, String name, String algorithm) {
         Bytes sealed = view.sealedSecret(name)
                 .orElseThrow(() -> new CryptoException("secret '" + name + "' not found in the cluster state"));
         byte[] plaintext = sealer.unseal(name, sealed);
@@ -208,7 +212,7 @@ public final class ClusterKeyring {
 
     /** Returns the current trust bundle. The same instance is returned until the bundle changes. */
     public TrustBundle trustBundle() {
-        FabricView view = views.get();
+        FabricStateView view = views.get();
         TrustState current = trust;
         if (!current.caKeys().equals(view.signingKeyGenerations(SigningKeyType.AUTHORITY))) {
             current = loadTrust(view);

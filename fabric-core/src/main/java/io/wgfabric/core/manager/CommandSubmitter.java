@@ -1,9 +1,9 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
 import java.lang.System.Logger;
@@ -25,17 +25,17 @@ final class CommandSubmitter {
     }
 
     /** Returns the timestamp for a new command. This is the later of the local time and the replicated state's time. */
-    Instant commandTime(FabricView view) {
+    Instant commandTime(FabricStateView view) {
         Instant now = clock.instant();
         return now.isBefore(view.time()) ? view.time() : now;
     }
 
-    CompletionStage<Outcome> submit(String request, Command command) {
+    CompletionStage<CommandOutcome> submit(String request, Command command) {
         return fabric.submit(Actor.system("conductor"), new RequestId(request), command)
                 .whenComplete((outcome, failure) -> {
                     if (failure != null) {
                         LOGGER.log(Level.DEBUG, "Command {0} was not committed: {1}", request, failure.getMessage());
-                    } else if (outcome instanceof Outcome.Rejected rejected) {
+                    } else if (outcome instanceof CommandOutcome.Rejected rejected) {
                         String reason = rejected.rejection().message();
                         LOGGER.log(Level.DEBUG, "Command {0} was rejected: {1}", request, reason);
                     }

@@ -1,7 +1,7 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.RaiseLevel;
@@ -19,7 +19,7 @@ final class FeatureLevelUpgradeController {
         this.submitter = submitter;
     }
 
-    void reconcile(FabricView view) {
+    void reconcile(FabricStateView view) {
         int level = view.cluster().map(Cluster::level).orElse(Integer.MAX_VALUE);
         OptionalInt supported = view.managers().stream()
                 .map(Node::services)

@@ -1,7 +1,7 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.MeshSettings;
@@ -38,7 +38,7 @@ final class KeyRotationScheduler {
     private record Attempt(Instant startedAt, int generation) {}
 
     /** Returns the nodes that should start a key rotation. {@code now} is on the cluster state's clock. */
-    List<Node> due(FabricView view, NodePresenceTracker presence, Instant now) {
+    List<Node> due(FabricStateView view, NodePresenceTracker presence, Instant now) {
         Duration maxAge = view.cluster()
                 .map(Cluster::meshSettings)
                 .map(MeshSettings::rotateEvery)
@@ -73,7 +73,7 @@ final class KeyRotationScheduler {
         return Math.min(MAX_BATCH_SIZE, 1 + nodes / NODES_PER_ROTATION);
     }
 
-    private static int activePskGeneration(FabricView view) {
+    private static int activePskGeneration(FabricStateView view) {
         return view.cluster()
                 .map(Cluster::presharedKeys)
                 .map(PresharedKeyState::activeGeneration)
@@ -101,7 +101,7 @@ final class KeyRotationScheduler {
                 || !last.startedAt().plus(delay).isAfter(now);
     }
 
-    void recordAttempt(FabricView view, NodeId node, Instant now) {
+    void recordAttempt(FabricStateView view, NodeId node, Instant now) {
         attempts.put(node, new Attempt(now, activePskGeneration(view)));
     }
 

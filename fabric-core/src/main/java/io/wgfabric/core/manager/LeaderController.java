@@ -1,7 +1,7 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
@@ -58,7 +58,7 @@ public final class LeaderController {
      * Returns whether nodes need to send heartbeats more often. True during a key rotation, and whenever the cluster
      * has a subnet router or gateway that could fail over.
      */
-    public static boolean needsFastHeartbeats(FabricView view) {
+    public static boolean needsFastHeartbeats(FabricStateView view) {
         return view.nodes().stream()
                 .anyMatch(node -> node.rotation() != null
                         || node.isGateway()
@@ -74,7 +74,7 @@ public final class LeaderController {
             return;
         }
         expiry.beginPass();
-        FabricView view = fabric.view();
+        FabricStateView view = fabric.view();
         voters.reconcile(view, status);
         featureLevel.reconcile(view);
         signingKeys.reconcile(view);

@@ -1,6 +1,6 @@
 package io.wgfabric.core.manager;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.netmap.HubAndSpokeNetmapFactory;
@@ -37,7 +37,7 @@ public final class NetmapPublisher {
      * instead. The result reflects the given view or a later one. While the content is unchanged, the same instance is
      * returned, with its earlier revision.
      */
-    public Optional<PublishedNetmap> at(FabricView view) {
+    public Optional<PublishedNetmap> at(FabricStateView view) {
         return at(view, StateVersion.NONE);
     }
 
@@ -46,7 +46,7 @@ public final class NetmapPublisher {
      * {@code nodeVersion}, which the node already has, unless the view itself is older. Managers sample the state at
      * different times, so another manager may have sent the node a change that was later reverted.
      */
-    public Optional<PublishedNetmap> at(FabricView view, StateVersion nodeVersion) {
+    public Optional<PublishedNetmap> at(FabricStateView view, StateVersion nodeVersion) {
         return view.cluster().map(cluster -> shared.at(view, nodeVersion));
     }
 
@@ -54,26 +54,26 @@ public final class NetmapPublisher {
      * Returns a node's signed netmap. The result is no older than {@code nodeVersion}, the version that the node
      * already has, unless the view itself is older.
      */
-    public Optional<PublishedNetmap> at(FabricView view, NodeId node, StateVersion nodeVersion) {
+    public Optional<PublishedNetmap> at(FabricStateView view, NodeId node, StateVersion nodeVersion) {
         return view.cluster().map(cluster -> cacheFor(view, node).at(view, nodeVersion));
     }
 
     /** Returns a node's netmap at {@code minVersion} or later. Concurrent joins can thus share a cached netmap. */
-    public Optional<PublishedNetmap> atLeast(StateVersion minVersion, FabricView view, NodeId node) {
+    public Optional<PublishedNetmap> atLeast(StateVersion minVersion, FabricStateView view, NodeId node) {
         return view.cluster().map(cluster -> cacheFor(view, node).atLeast(minVersion, view, StateVersion.NONE));
     }
 
     /** Returns a node's full netmap as a compact JWS. */
-    public Optional<String> signed(FabricView view, NodeId node) {
+    public Optional<String> signed(FabricStateView view, NodeId node) {
         return view.cluster().map(cluster -> cacheFor(view, node).signed(view));
     }
 
     /** Returns the full netmap as a compact JWS. All nodes except spokes receive this netmap. */
-    public Optional<String> signed(FabricView view) {
+    public Optional<String> signed(FabricStateView view) {
         return view.cluster().map(cluster -> shared.signed(view));
     }
 
-    private NetmapCache cacheFor(FabricView view, NodeId node) {
+    private NetmapCache cacheFor(FabricStateView view, NodeId node) {
         if (!HubAndSpokeNetmapFactory.isSpoke(view, node)) {
             return shared;
         }
@@ -83,11 +83,11 @@ public final class NetmapPublisher {
     }
 
     /** Keeps cached per-node netmaps only for current spoke nodes. Other nodes do not need their own netmap. */
-    public void retain(FabricView view) {
+    public void retain(FabricStateView view) {
         spokes.keySet().removeIf(node -> !HubAndSpokeNetmapFactory.isSpoke(view, node));
     }
 
-    private HubAndSpokeNetmapFactory spokeNetmaps(FabricView view) {
+    private HubAndSpokeNetmapFactory spokeNetmaps(FabricStateView view) {
         HubAndSpokeNetmapFactory cached = spokeNetmaps;
         if (cached == null || !cached.stateVersion().equals(view.stateVersion())) {
             cached = HubAndSpokeNetmapFactory.of(view);
@@ -98,18 +98,18 @@ public final class NetmapPublisher {
 
     /** Caches one signed netmap. Each spoke has its own netmap, and all other nodes share one. */
     private final class NetmapCache {
-        private final Function<FabricView, Optional<Netmap>> netmaps;
+        private final Function<FabricStateView, Optional<Netmap>> netmaps;
         private volatile @Nullable CachedNetmap latest;
 
-        NetmapCache(Function<FabricView, Optional<Netmap>> netmaps) {
+        NetmapCache(Function<FabricStateView, Optional<Netmap>> netmaps) {
             this.netmaps = netmaps;
         }
 
-        PublishedNetmap at(FabricView view, StateVersion nodeVersion) {
+        PublishedNetmap at(FabricStateView view, StateVersion nodeVersion) {
             return atLeast(view.stateVersion(), view, nodeVersion);
         }
 
-        PublishedNetmap atLeast(StateVersion minVersion, FabricView view, StateVersion nodeVersion) {
+        PublishedNetmap atLeast(StateVersion minVersion, FabricStateView view, StateVersion nodeVersion) {
             CachedNetmap cached = latest;
             if (cached == null || !isUsable(cached, minVersion, view, nodeVersion)) {
                 cached = publish(minVersion, view, nodeVersion);
@@ -118,7 +118,7 @@ public final class NetmapPublisher {
         }
 
         private boolean isUsable(
-                CachedNetmap cached, StateVersion minVersion, FabricView view, StateVersion nodeVersion) {
+                CachedNetmap cached, StateVersion minVersion, FabricStateView view, StateVersion nodeVersion) {
             boolean behindNode = cached.published().stateVersion().isBefore(nodeVersion)
                     && !view.stateVersion().isBefore(nodeVersion);
             return cached.published().signer() == signers.get()
@@ -126,7 +126,8 @@ public final class NetmapPublisher {
                     && !behindNode;
         }
 
-        private synchronized CachedNetmap publish(StateVersion minVersion, FabricView view, StateVersion nodeVersion) {
+        private synchronized CachedNetmap publish(
+                StateVersion minVersion, FabricStateView view, StateVersion nodeVersion) {
             CachedNetmap cached = latest;
             NetmapSigner signer = signers.get();
             if (cached == null) {
@@ -146,7 +147,7 @@ public final class NetmapPublisher {
             return cached;
         }
 
-        String signed(FabricView view) {
+        String signed(FabricStateView view) {
             return compact(at(view, StateVersion.NONE)).signed().base();
         }
 

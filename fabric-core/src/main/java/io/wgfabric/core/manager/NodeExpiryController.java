@@ -1,7 +1,7 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Command.RemoveNode;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.presence.NodePresenceTracker;
@@ -51,11 +51,11 @@ final class NodeExpiryController {
         pending.values().removeIf(command -> command.toCompletableFuture().isDone());
     }
 
-    void prune(FabricView view) {
+    void prune(FabricStateView view) {
         lastQuarantined.keySet().removeIf(id -> view.node(id).isEmpty());
     }
 
-    void reconcile(FabricView view, Node node) {
+    void reconcile(FabricStateView view, Node node) {
         if (node.ephemeral()) {
             removeIfOffline(node, Objects.requireNonNull(leaderSince));
         }
@@ -71,7 +71,7 @@ final class NodeExpiryController {
         }
     }
 
-    private boolean isDue(FabricView view, Node node, Instant deadline) {
+    private boolean isDue(FabricStateView view, Node node, Instant deadline) {
         return !pending.containsKey(node.id()) && !submitter.commandTime(view).isBefore(deadline);
     }
 

@@ -5,8 +5,8 @@ import static io.wgfabric.core.manager.LeaderController.PHASE_TIMEOUT;
 import static io.wgfabric.core.manager.LeaderController.SKIP_SILENT_AFTER;
 
 import io.wgfabric.api.Command.RotateNodeKey;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.KeyRotation;
@@ -59,11 +59,11 @@ final class NodeKeyRotationController {
         scheduler.reset();
     }
 
-    void prune(FabricView view) {
+    void prune(FabricStateView view) {
         phases.keySet().removeIf(id -> view.node(id).map(Node::rotation).isEmpty());
     }
 
-    void startDue(FabricView view) {
+    void startDue(FabricStateView view) {
         Instant now = submitter.commandTime(view);
         for (Node node : scheduler.due(view, presence, now)) {
             scheduler.recordAttempt(view, node.id(), now);
@@ -71,7 +71,7 @@ final class NodeKeyRotationController {
         }
     }
 
-    void advance(FabricView view, Node node) {
+    void advance(FabricStateView view, Node node) {
         KeyRotation rotation = node.rotation();
         if (rotation == null) {
             return;
@@ -140,7 +140,7 @@ final class NodeKeyRotationController {
      * Returns the nodes that have not yet applied the current key rotation phase. Only nodes that the rotation affects
      * are included.
      */
-    private List<NodeId> unconverged(FabricView view, Node rotating, KeyRotation rotation) {
+    private List<NodeId> unconverged(FabricStateView view, Node rotating, KeyRotation rotation) {
         // Compare epochs too: a node still on a previous epoch has converged on obsolete state.
         StateVersion target = new StateVersion(view.stateVersion().epoch(), rotation.since());
         return view.nodes().stream()
@@ -171,7 +171,7 @@ final class NodeKeyRotationController {
         var unused = submitter
                 .submit(request, new AdvanceRotation(node.id(), rotation.phase(), abort))
                 .thenAccept(outcome -> {
-                    if (outcome instanceof Outcome.Accepted && !unconverged.isEmpty()) {
+                    if (outcome instanceof CommandOutcome.Accepted && !unconverged.isEmpty()) {
                         String message =
                                 "Continuing the WireGuard key rotation of node {0} without waiting for nodes {2},"
                                         + " which have not yet applied rotation phase {1}";

@@ -1,9 +1,9 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Cluster;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -33,9 +33,9 @@ import java.util.function.Function;
 /** Enables and disables WireGuard pre-shared keys (PSKs), and issues them to nodes. Thread-safe. */
 public final class PresharedKeyIssuer {
     private final FabricStateReplica fabric;
-    private final Function<FabricView, Bytes> sealingKey;
+    private final Function<FabricStateView, Bytes> sealingKey;
 
-    public PresharedKeyIssuer(FabricStateReplica fabric, Function<FabricView, Bytes> sealingKey) {
+    public PresharedKeyIssuer(FabricStateReplica fabric, Function<FabricStateView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.sealingKey = sealingKey;
     }
@@ -49,7 +49,7 @@ public final class PresharedKeyIssuer {
                 .thenApply(outcome -> resultOf(outcome.orThrow(), enabled));
     }
 
-    private static PresharedKeyState resultOf(Outcome.Accepted outcome, boolean enabled) {
+    private static PresharedKeyState resultOf(CommandOutcome.Accepted outcome, boolean enabled) {
         for (Event event : outcome.events()) {
             if (event instanceof Event.PresharedKeysSet set && set.keys().on() == enabled) {
                 return set.keys();
@@ -58,11 +58,11 @@ public final class PresharedKeyIssuer {
         throw FabricStateReplica.requestIdReused();
     }
 
-    private static PresharedKeyState keys(FabricView view) {
+    private static PresharedKeyState keys(FabricStateView view) {
         return view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeyState.INITIAL);
     }
 
-    private SetPresharedKeys command(FabricView view, boolean enabled) {
+    private SetPresharedKeys command(FabricStateView view, boolean enabled) {
         int latest = keys(view).generation();
         if (!enabled) {
             return new SetPresharedKeys(latest, 0, null);
@@ -85,7 +85,7 @@ public final class PresharedKeyIssuer {
      * @throws CryptoException if this manager cannot currently unseal the cluster's secrets
      */
     public PresharedKeyResponse issue(NodeId self, PresharedKeyRequest request) {
-        FabricView view = fabric.view();
+        FabricStateView view = fabric.view();
         ClusterId cluster = view.cluster()
                 .map(Cluster::id)
                 .orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"));
@@ -106,7 +106,7 @@ public final class PresharedKeyIssuer {
         return new PresharedKeyResponse(issued);
     }
 
-    private Map<Integer, byte[]> unsealSecrets(FabricView view, PresharedKeyRequest request) {
+    private Map<Integer, byte[]> unsealSecrets(FabricStateView view, PresharedKeyRequest request) {
         Map<Integer, byte[]> secrets = new TreeMap<>();
         byte[] sealingKeyBytes = sealingKey.apply(view).toArray();
         try {

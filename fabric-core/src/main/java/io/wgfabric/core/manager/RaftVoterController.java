@@ -1,6 +1,6 @@
 package io.wgfabric.core.manager;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.log.RaftMemberStatus;
@@ -27,7 +27,7 @@ final class RaftVoterController {
     }
 
     /** Adds or removes one voter at a time, as Raft requires. */
-    void reconcile(FabricView view, RaftMemberStatus status) {
+    void reconcile(FabricStateView view, RaftMemberStatus status) {
         if (!pending.toCompletableFuture().isDone()) {
             return;
         }
@@ -52,7 +52,7 @@ final class RaftVoterController {
      * Returns whether a voter must be removed. A quarantined manager regains its vote on release, so it is removed only
      * if the remaining voters have a quorum.
      */
-    private static boolean mustLeave(FabricView view, RaftMemberStatus status, NodeId id) {
+    private static boolean mustLeave(FabricStateView view, RaftMemberStatus status, NodeId id) {
         Optional<Node> node = view.node(id);
         if (node.isEmpty()) {
             return !view.nodes().isEmpty();

@@ -2,7 +2,7 @@ package io.wgfabric.core.manager;
 
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
@@ -58,7 +58,7 @@ public final class RejectedRequestAggregator {
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<TokenId, Integer> eldest) {
-            return size() > Limits.MAX_TOKENS;
+            return size() > ClusterLimits.MAX_TOKENS;
         }
     };
     private long budget = BURST;

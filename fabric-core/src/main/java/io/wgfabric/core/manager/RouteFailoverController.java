@@ -1,7 +1,7 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -17,7 +17,7 @@ final class RouteFailoverController {
         this.presence = presence;
     }
 
-    void reconcile(FabricView view) {
+    void reconcile(FabricStateView view) {
         if (pending.toCompletableFuture().isDone()) {
             int sequence = 0;
             for (Command command : new RouteFailoverPlanner(view, presence).plan()) {

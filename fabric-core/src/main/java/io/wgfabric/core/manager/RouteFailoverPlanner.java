@@ -1,7 +1,7 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
@@ -48,10 +48,10 @@ public final class RouteFailoverPlanner {
         HEALTHY
     }
 
-    private final FabricView view;
+    private final FabricStateView view;
     private final NodePresenceTracker presence;
 
-    public RouteFailoverPlanner(FabricView view, NodePresenceTracker presence) {
+    public RouteFailoverPlanner(FabricStateView view, NodePresenceTracker presence) {
         this.view = view;
         this.presence = presence;
     }

@@ -1,8 +1,8 @@
 package io.wgfabric.core.manager;
 
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SealingKeyRotation {
     private final FabricStateReplica fabric;
-    private final Function<FabricView, Bytes> sealingKey;
+    private final Function<FabricStateView, Bytes> sealingKey;
 
-    public SealingKeyRotation(FabricStateReplica fabric, Function<FabricView, Bytes> sealingKey) {
+    public SealingKeyRotation(FabricStateReplica fabric, Function<FabricStateView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.sealingKey = sealingKey;
     }
@@ -45,7 +45,7 @@ public final class SealingKeyRotation {
     }
 
     /** Returns the result of rotating the key that encrypts the cluster's secrets. */
-    private SealingKeyState resultOf(Outcome.Accepted outcome) {
+    private SealingKeyState resultOf(CommandOutcome.Accepted outcome) {
         for (Event event : outcome.events()) {
             if (event instanceof Event.SealingKeyRotated rotated) {
                 return new SealingKeyState(
@@ -55,7 +55,7 @@ public final class SealingKeyRotation {
         throw FabricStateReplica.requestIdReused();
     }
 
-    private RotateSealingKey command(FabricView view) {
+    private RotateSealingKey command(FabricStateView view) {
         ClusterId cluster = view.cluster()
                 .orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"))
                 .id();
@@ -97,7 +97,7 @@ public final class SealingKeyRotation {
      *
      * @throws CryptoException if it was wrapped for a different manager key
      */
-    public static byte @Nullable [] unwrap(FabricView view, NodeId self, ManagerEncryptionKey key) {
+    public static byte @Nullable [] unwrap(FabricStateView view, NodeId self, ManagerEncryptionKey key) {
         Bytes wrapped = view.sealingKeyState().wrapped().get(self);
         if (wrapped == null || view.cluster().isEmpty()) {
             return null;
@@ -107,7 +107,7 @@ public final class SealingKeyRotation {
     }
 
     /** Returns whether a key decrypts every secret in the given cluster state. */
-    public static boolean unsealsAll(FabricView view, byte[] key) {
+    public static boolean unsealsAll(FabricStateView view, byte[] key) {
         SecretCipher sealer = new SecretCipher(key);
         try {
             view.sealedSecrets().forEach((name, ciphertext) -> Arrays.fill(sealer.unseal(name, ciphertext), (byte) 0));

@@ -1,7 +1,7 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Command.RetireSigningKey;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.api.security.Token;
@@ -38,13 +38,13 @@ final class SigningKeyController {
         this.clock = clock;
     }
 
-    void reconcile(FabricView view) {
+    void reconcile(FabricStateView view) {
         for (SigningKeyType key : SigningKeyType.values()) {
             advance(view, key);
         }
     }
 
-    private void advance(FabricView view, SigningKeyType key) {
+    private void advance(FabricStateView view, SigningKeyType key) {
         SigningKeyVersions keys = view.signingKeyGenerations(key);
         if (keys.isStable() || !pending.toCompletableFuture().isDone()) {
             return;
@@ -60,7 +60,7 @@ final class SigningKeyController {
     }
 
     /** Returns whether the previous signing key can be retired. Nothing that is still valid may depend on that key. */
-    private boolean canRetire(FabricView view, SigningKeyType key, SigningKeyVersions keys) {
+    private boolean canRetire(FabricStateView view, SigningKeyType key, SigningKeyVersions keys) {
         return switch (key) {
             case CONFIG -> hasOverlapElapsed(keys, NETMAP_KEY_OVERLAP);
             case TOKEN -> hasNoUsableToken(view, keys.since());
@@ -73,7 +73,7 @@ final class SigningKeyController {
     }
 
     /** Returns whether every join token created up to the given time is expired, revoked or used up. */
-    private boolean hasNoUsableToken(FabricView view, Instant createdUntil) {
+    private boolean hasNoUsableToken(FabricStateView view, Instant createdUntil) {
         Instant now = clock.instant();
         return view.tokens().stream()
                 .filter(token -> !token.created().isAfter(createdUntil))

@@ -1,12 +1,12 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Command.RetireSigningKey;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
@@ -37,13 +37,13 @@ import java.util.function.Function;
 public final class SigningKeyRotation {
     private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
-    private final Function<FabricView, Bytes> sealingKey;
+    private final Function<FabricStateView, Bytes> sealingKey;
     private final InstantSource clock;
 
     public SigningKeyRotation(
             FabricStateReplica fabric,
             ClusterKeyring keyring,
-            Function<FabricView, Bytes> sealingKey,
+            Function<FabricStateView, Bytes> sealingKey,
             InstantSource clock) {
         this.fabric = fabric;
         this.keyring = keyring;
@@ -60,7 +60,7 @@ public final class SigningKeyRotation {
                 .thenApply(outcome -> resultOf(outcome.orThrow(), key));
     }
 
-    private static SigningKeyVersions resultOf(Outcome.Accepted outcome, SigningKeyType key) {
+    private static SigningKeyVersions resultOf(CommandOutcome.Accepted outcome, SigningKeyType key) {
         for (Event event : outcome.events()) {
             if (event instanceof Event.SigningKeyChanged changed
                     && changed.key() == key
@@ -71,7 +71,7 @@ public final class SigningKeyRotation {
         throw FabricStateReplica.requestIdReused();
     }
 
-    private RotateSigningKey rotateCommand(FabricView view, SigningKeyType key) {
+    private RotateSigningKey rotateCommand(FabricStateView view, SigningKeyType key) {
         int generation = view.signingKeyGenerations(key).newest() + 1;
         KeyPair keyPair = key == SigningKeyType.AUTHORITY ? KeyPairs.generateP256() : KeyPairs.generateEd25519();
         byte[] secret = keyPair.getPrivate().getEncoded();
@@ -97,7 +97,7 @@ public final class SigningKeyRotation {
      * signing key.
      */
     private RotateSigningKey rotateCaCommand(
-            FabricView view, int generation, int sealingGeneration, Bytes sealed, KeyPair keyPair) {
+            FabricStateView view, int generation, int sealingGeneration, Bytes sealed, KeyPair keyPair) {
         Instant now = clock.instant();
         CertificateAuthority next = CertificateAuthority.create(keyring.cluster(), keyPair, now);
         int signerGeneration = view.signingKeyGenerations(SigningKeyType.CONFIG).used();
@@ -116,7 +116,7 @@ public final class SigningKeyRotation {
     }
 
     /** Returns the active CA. Throws if this manager cannot decrypt the CA's private key yet. */
-    private CertificateAuthority activeCa(FabricView view) {
+    private CertificateAuthority activeCa(FabricStateView view) {
         CertificateAuthority ca = keyring.ca();
         Bytes activeCertificate = Netmap.caCertificates(view).get(0).certificate();
         if (!Certificates.encode(ca.certificate()).equals(activeCertificate)) {

@@ -1,7 +1,7 @@
 package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Prefix;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * full mesh, all nodes share one netmap. Immutable.
  */
 public final class HubAndSpokeNetmapFactory {
-    private final FabricView view;
+    private final FabricStateView view;
 
     private final Netmap header;
 
@@ -39,7 +39,7 @@ public final class HubAndSpokeNetmapFactory {
 
     private final @Nullable PacketFilterCompiler filters;
 
-    private HubAndSpokeNetmapFactory(Cluster cluster, FabricView view) {
+    private HubAndSpokeNetmapFactory(Cluster cluster, FabricStateView view) {
         this.view = view;
         header = Netmap.of(cluster, view, List.of());
         policyTags = Netmap.policyTags(cluster);
@@ -64,12 +64,12 @@ public final class HubAndSpokeNetmapFactory {
     }
 
     /** Creates a netmap factory from the cluster state. The cluster must have been bootstrapped. */
-    public static HubAndSpokeNetmapFactory of(FabricView view) {
+    public static HubAndSpokeNetmapFactory of(FabricStateView view) {
         return new HubAndSpokeNetmapFactory(view.cluster().orElseThrow(), view);
     }
 
     /** Returns whether a node is a spoke in a hub-and-spoke network. Each spoke gets its own netmap. */
-    public static boolean isSpoke(FabricView view, NodeId node) {
+    public static boolean isSpoke(FabricStateView view, NodeId node) {
         return isHubAndSpoke(view)
                 && view.node(node)
                         .filter(member -> member.isActive() && !isVisibleToSpokes(member))
@@ -77,14 +77,14 @@ public final class HubAndSpokeNetmapFactory {
     }
 
     /** Returns whether a change to node {@code changed} affects the netmap of node {@code other}. */
-    public static boolean affects(FabricView view, Node changed, Node other) {
+    public static boolean affects(FabricStateView view, Node changed, Node other) {
         return changed.id().equals(other.id())
                 || !isHubAndSpoke(view)
                 || isVisibleToSpokes(changed)
                 || isVisibleToSpokes(other);
     }
 
-    private static boolean isHubAndSpoke(FabricView view) {
+    private static boolean isHubAndSpoke(FabricStateView view) {
         return view.cluster()
                 .map(Cluster::meshSettings)
                 .filter(mesh -> mesh.topology() == Topology.HUB)

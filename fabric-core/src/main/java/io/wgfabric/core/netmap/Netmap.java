@@ -1,7 +1,7 @@
 package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -345,7 +345,7 @@ public record Netmap(
     }
 
     /** Builds the netmap that all mesh nodes receive. Empty before bootstrap. Spokes get their own netmap. */
-    public static Optional<Netmap> of(FabricView view) {
+    public static Optional<Netmap> of(FabricStateView view) {
         return view.cluster().map(cluster -> {
             Set<String> policyTags = policyTags(cluster);
             Stream<Node> active = view.nodes().stream().filter(Node::isActive);
@@ -366,7 +366,7 @@ public record Netmap(
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    static Netmap of(Cluster cluster, FabricView view, List<Member> members) {
+    static Netmap of(Cluster cluster, FabricStateView view, List<Member> members) {
         int oldest = view.signingKeyGenerations(SigningKeyType.CONFIG).oldest();
         Topology topology = cluster.meshSettings().topology();
         return new Netmap(
@@ -388,7 +388,7 @@ public record Netmap(
     /**
      * Returns the cluster's CA certificates, the active one first. Throws {@link CryptoException} if one is missing.
      */
-    public static List<CaCertificate> caCertificates(FabricView view) {
+    public static List<CaCertificate> caCertificates(FabricStateView view) {
         Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"));
         SigningKeyVersions keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
         CaCertificate oldest = new CaCertificate(keys.oldest(), cluster.caCertificate(), null);
@@ -402,7 +402,7 @@ public record Netmap(
         return keys.used() == keys.newest() ? List.of(next, oldest) : List.of(oldest, next);
     }
 
-    private static Bytes certificate(FabricView view, String name) {
+    private static Bytes certificate(FabricStateView view, String name) {
         return view.publicKey(name)
                 .orElseThrow(() -> new CryptoException("CA certificate '" + name + "' not found in the cluster state"));
     }

@@ -4,7 +4,7 @@ import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.EventBatch;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.Node;
@@ -24,7 +24,7 @@ final class ChangeFeed {
 
     /** Returns the change events after a position in the audit log, or empty if there are none yet. */
     static Optional<EventBatch> after(FabricState state, AuditLogCursor cursor) {
-        FabricView view = new ReplicatedStateView(state);
+        FabricStateView view = new ReplicatedStateView(state);
         AuditLogHashChain chain = state.audit();
         long epoch = view.stateVersion().epoch();
         long dropped = chain.count() - chain.entries().size();
@@ -42,7 +42,7 @@ final class ChangeFeed {
         return Optional.of(new EventBatch(events, new AuditLogCursor(epoch, last), false));
     }
 
-    private static Stream<Event> events(AuditEntry entry, FabricView view) {
+    private static Stream<Event> events(AuditEntry entry, FabricStateView view) {
         String subject = entry.subject();
         return switch (entry.action()) {
             case "create-token" -> Stream.of(new Event.TokenCreated(new TokenId(subject)));
@@ -65,7 +65,7 @@ final class ChangeFeed {
      * Returns the join events for a bulk import of WireGuard clients. The clients of one import share an audit entry,
      * so they are found by join time.
      */
-    private static Stream<Event> importEvents(AuditEntry entry, FabricView view) {
+    private static Stream<Event> importEvents(AuditEntry entry, FabricStateView view) {
         return Stream.concat(view.nodes().stream(), view.removedNodes().stream().map(RemovedNode::node))
                 .filter(node -> node.isDevice() && node.joined().equals(entry.time()))
                 .map(Node::id)

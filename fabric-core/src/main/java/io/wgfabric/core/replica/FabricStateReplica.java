@@ -3,13 +3,13 @@ package io.wgfabric.core.replica;
 import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
@@ -65,7 +65,7 @@ public final class FabricStateReplica implements Fabric {
     private final ReplicatedLog log;
     private final ClusterClock clock;
     private final int supportedLevel;
-    private final List<Consumer<FabricView>> watchers = new CopyOnWriteArrayList<>();
+    private final List<Consumer<FabricStateView>> watchers = new CopyOnWriteArrayList<>();
     private final ScheduledExecutorService notifier;
     private final ThreadPoolExecutor workers;
     private final BatchingExecutor batchingExecutor;
@@ -175,7 +175,7 @@ public final class FabricStateReplica implements Fabric {
     }
 
     @Override
-    public CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command) {
+    public CompletionStage<CommandOutcome> submit(Actor actor, RequestId request, Command command) {
         return submit(actor, request, command, Runnable::run);
     }
 
@@ -183,11 +183,12 @@ public final class FabricStateReplica implements Fabric {
      * Submits a command that may be written to the Raft log together with other commands. The call is asynchronous.
      * Commands passed to {@link #submit} later may overtake it.
      */
-    public CompletionStage<Outcome> submitBatched(Actor actor, RequestId request, Command command) {
+    public CompletionStage<CommandOutcome> submitBatched(Actor actor, RequestId request, Command command) {
         return submit(actor, request, command, batchingExecutor);
     }
 
-    private CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command, Executor appendExecutor) {
+    private CompletionStage<CommandOutcome> submit(
+            Actor actor, RequestId request, Command command, Executor appendExecutor) {
         Authorizer currentAuthorizer = authorizer;
         Authorizer.AuthorizationRequest attempt =
                 currentAuthorizer == null ? null : CommandRegistry.authorizationRequest(view(), actor, command);
@@ -208,9 +209,9 @@ public final class FabricStateReplica implements Fabric {
                 .thenCompose(allowed -> allowed ? propose(actor, request, command, appendExecutor) : denied());
     }
 
-    private CompletionStage<Outcome> denied() {
+    private CompletionStage<CommandOutcome> denied() {
         CommandRejection rejection = new CommandRejection(Reason.NOT_ALLOWED, "denied by the application's authorizer");
-        return CompletableFuture.completedFuture(new Outcome.Rejected(state.revision(), rejection));
+        return CompletableFuture.completedFuture(new CommandOutcome.Rejected(state.revision(), rejection));
     }
 
     private static ReplicatedLogException notApplied(String message, Throwable cause) {
@@ -230,7 +231,8 @@ public final class FabricStateReplica implements Fabric {
         return workers;
     }
 
-    private CompletionStage<Outcome> propose(Actor actor, RequestId request, Command command, Executor appendExecutor) {
+    private CompletionStage<CommandOutcome> propose(
+            Actor actor, RequestId request, Command command, Executor appendExecutor) {
         byte[] bytes;
         try {
             bytes = encode(actor, request, command);
@@ -262,7 +264,7 @@ public final class FabricStateReplica implements Fabric {
      *
      * @return empty if the state is large and has not reached such a revision since this manager started
      */
-    public Optional<FabricView> digestView() {
+    public Optional<FabricStateView> digestView() {
         FabricState current = state;
         int size = current.nodes().size()
                 + current.tokens().size()
@@ -277,7 +279,7 @@ public final class FabricStateReplica implements Fabric {
     }
 
     /** Evaluates a command against the up-to-date state without appending it to the log. */
-    public CompletionStage<Outcome> dryRun(Actor actor, RequestId request, Command command) {
+    public CompletionStage<CommandOutcome> dryRun(Actor actor, RequestId request, Command command) {
         return log.barrier(TIMEOUT)
                 .thenApply(ignored -> OfflineStateLoader.applyCommand(state, encode(actor, request, command))
                         .outcome());
@@ -288,8 +290,8 @@ public final class FabricStateReplica implements Fabric {
      * with random data, which differ on every attempt. A retry returns the original outcome, so the caller must check
      * its events to confirm that it came from the same kind of command.
      */
-    public CompletionStage<Outcome> submitOnce(
-            Actor actor, RequestId request, Function<FabricView, Command> commandFactory) {
+    public CompletionStage<CommandOutcome> submitOnce(
+            Actor actor, RequestId request, Function<FabricStateView, Command> commandFactory) {
         return findOutcome(actor, request)
                 .thenCompose(previous -> previous.isPresent()
                         ? CompletableFuture.completedFuture(previous.get())
@@ -306,12 +308,12 @@ public final class FabricStateReplica implements Fabric {
                 Reason.REQUEST_ID_REUSED, "request ID was already used for a different request; use a new one"));
     }
 
-    private static boolean isReused(Outcome outcome) {
-        return outcome instanceof Outcome.Rejected rejected
+    private static boolean isReused(CommandOutcome outcome) {
+        return outcome instanceof CommandOutcome.Rejected rejected
                 && rejected.rejection().reason() == Reason.REQUEST_ID_REUSED;
     }
 
-    private CompletionStage<Optional<Outcome>> findOutcome(Actor actor, RequestId request) {
+    private CompletionStage<Optional<CommandOutcome>> findOutcome(Actor actor, RequestId request) {
         IdempotencyTable.RequestKey key = new IdempotencyTable.RequestKey(actor.kind(), actor.id(), request);
         return log.barrier(TIMEOUT)
                 .thenApply(ignored ->
@@ -319,12 +321,12 @@ public final class FabricStateReplica implements Fabric {
     }
 
     @Override
-    public FabricView view() {
+    public FabricStateView view() {
         return new ReplicatedStateView(state);
     }
 
     @Override
-    public CompletionStage<FabricView> freshView() {
+    public CompletionStage<FabricStateView> freshView() {
         return log.barrier(TIMEOUT).thenApply(ignored -> view());
     }
 
@@ -349,7 +351,7 @@ public final class FabricStateReplica implements Fabric {
     }
 
     @Override
-    public Subscription watch(Consumer<FabricView> listener) {
+    public Subscription watch(Consumer<FabricStateView> listener) {
         watchers.add(listener);
         return () -> watchers.remove(listener);
     }
@@ -371,8 +373,8 @@ public final class FabricStateReplica implements Fabric {
             notifier.execute(() -> {
                 notifying.set(false);
                 changeWaiters.forEach(workers::execute);
-                FabricView view = view();
-                for (Consumer<FabricView> watcher : watchers) {
+                FabricStateView view = view();
+                for (Consumer<FabricStateView> watcher : watchers) {
                     try {
                         watcher.accept(view);
                     } catch (RuntimeException e) {

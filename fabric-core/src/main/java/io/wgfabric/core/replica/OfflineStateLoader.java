@@ -1,6 +1,6 @@
 package io.wgfabric.core.replica;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.core.state.FabricStateMachine;
@@ -12,11 +12,11 @@ import java.util.function.Supplier;
 public final class OfflineStateLoader implements ReplicatedStateMachine {
     private FabricState state = FabricState.empty();
 
-    public static FabricView viewOf(FabricState state) {
+    public static FabricStateView viewOf(FabricState state) {
         return new ReplicatedStateView(state);
     }
 
-    public FabricView view() {
+    public FabricStateView view() {
         return viewOf(state);
     }
 

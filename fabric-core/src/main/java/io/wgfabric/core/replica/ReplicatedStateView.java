@@ -2,9 +2,9 @@ package io.wgfabric.core.replica;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.OperatorId;
@@ -29,8 +29,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** A read-only {@link FabricView} of the replicated state at one revision. */
-public record ReplicatedStateView(FabricState state) implements FabricView {
+/** A read-only {@link FabricStateView} of the replicated state at one revision. */
+public record ReplicatedStateView(FabricState state) implements FabricStateView {
 
     @Override
     public Revision revision() {
@@ -116,7 +116,7 @@ public record ReplicatedStateView(FabricState state) implements FabricView {
     }
 
     private boolean isWithinRetention(RemovedNode removed) {
-        return removed.removed().plus(Limits.TOMBSTONE_RETENTION).isAfter(state.time());
+        return removed.removed().plus(ClusterLimits.TOMBSTONE_RETENTION).isAfter(state.time());
     }
 
     @Override

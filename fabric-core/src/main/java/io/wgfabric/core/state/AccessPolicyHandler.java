@@ -7,7 +7,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command.SetPolicy;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicyVersion;
@@ -31,7 +31,7 @@ final class AccessPolicyHandler {
         List<PolicyVersion> versions = new ArrayList<>(cluster.policyVersions());
         int number = versions.isEmpty() ? 1 : versions.get(versions.size() - 1).number() + 1;
         versions.add(new PolicyVersion(number, tx.time, tx.actor, policy));
-        if (versions.size() > Limits.MAX_POLICY_VERSIONS) {
+        if (versions.size() > ClusterLimits.MAX_POLICY_VERSIONS) {
             versions.remove(0);
         }
         tx.cluster = cluster.withPolicies(List.copyOf(versions));

@@ -9,7 +9,7 @@ import io.wgfabric.api.Command.ReleaseAddress;
 import io.wgfabric.api.Command.ReserveAddress;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TemplatedMessage;
@@ -49,9 +49,9 @@ final class AddressAllocationHandler {
         Cluster cluster = tx.requireCluster();
         List<Prefix> pools = new ArrayList<>(cluster.pools());
         pools.add(command.pool());
-        if (pools.size() > Limits.MAX_POOLS) {
+        if (pools.size() > ClusterLimits.MAX_POOLS) {
             String template = "the cluster has reached its limit of %s address pools";
-            return rejected(command.pool(), Reason.LIMIT_REACHED, template, Limits.MAX_POOLS);
+            return rejected(command.pool(), Reason.LIMIT_REACHED, template, ClusterLimits.MAX_POOLS);
         }
         TemplatedMessage error = validatePools(pools);
         if (error != null) {
@@ -69,8 +69,8 @@ final class AddressAllocationHandler {
     }
 
     static @Nullable TemplatedMessage validatePools(List<Prefix> pools) {
-        if (pools.isEmpty() || pools.size() > Limits.MAX_POOLS) {
-            return TemplatedMessage.of("a cluster has 1 to %s address pools", Limits.MAX_POOLS);
+        if (pools.isEmpty() || pools.size() > ClusterLimits.MAX_POOLS) {
+            return TemplatedMessage.of("a cluster has 1 to %s address pools", ClusterLimits.MAX_POOLS);
         }
         for (int i = 0; i < pools.size(); i++) {
             Prefix pool = pools.get(i);
@@ -129,9 +129,9 @@ final class AddressAllocationHandler {
                     "address %s is already reserved for node %s; release it first with 'fabric ipam release %s'";
             return rejected(address, Reason.ADDRESS_TAKEN, template, existing, name, existing);
         }
-        if (owner == null && allocator.reserved().size() >= Limits.MAX_RESERVATIONS) {
+        if (owner == null && allocator.reserved().size() >= ClusterLimits.MAX_RESERVATIONS) {
             String template = "the cluster has reached its limit of %s reserved addresses";
-            return rejected(address, Reason.LIMIT_REACHED, template, Limits.MAX_RESERVATIONS);
+            return rejected(address, Reason.LIMIT_REACHED, template, ClusterLimits.MAX_RESERVATIONS);
         }
         tx.addresses = allocator.reserve(address, name, tx.time);
         tx.events.add(new Event.AddressReserved(address, name));

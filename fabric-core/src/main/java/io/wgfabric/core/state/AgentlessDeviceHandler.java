@@ -6,7 +6,7 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TemplatedMessage;
@@ -18,7 +18,7 @@ import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.node.NodeRouting;
+import io.wgfabric.api.node.NodeRoutingConfig;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
 import java.time.Duration;
@@ -84,8 +84,8 @@ public final class AgentlessDeviceHandler {
     }
 
     private static @Nullable TemplatedMessage validate(StateTransaction tx, InternalCommand.SetGateways command) {
-        if (command.nodes().size() > Limits.MAX_GATEWAYS) {
-            return TemplatedMessage.of("a cluster can have at most %s gateways", Limits.MAX_GATEWAYS);
+        if (command.nodes().size() > ClusterLimits.MAX_GATEWAYS) {
+            return TemplatedMessage.of("a cluster can have at most %s gateways", ClusterLimits.MAX_GATEWAYS);
         }
         GatewaySettings current = gatewaySettings(tx);
         if (current == null || !current.key().equals(command.shared().key())) {
@@ -207,7 +207,8 @@ public final class AgentlessDeviceHandler {
                         Role.DEVICE, List.copyOf(addresses), command.token(), tx.time, false, null, device.ttl()),
                 JoinHandler.initialStatus(tx, token),
                 new Node.KeyState(keys, null, null),
-                new Node.Connectivity(NodeEndpoints.NONE, null, NodeRouting.NONE.withGateway(initialGateway(tx)))));
+                new Node.Connectivity(
+                        NodeEndpoints.NONE, null, NodeRoutingConfig.NONE.withGateway(initialGateway(tx)))));
         TemplatedMessage detail = TemplatedMessage.of(
                 "name %s, addresses %s%s", device.name(), addresses, token == null ? "" : ", token " + token.id());
         if (device.routes().isEmpty()) {
@@ -244,14 +245,15 @@ public final class AgentlessDeviceHandler {
                     + " public key of the WireGuard client that you are adding";
             return rejected(device.id(), Reason.KEY_TAKEN, message);
         }
-        if (countDevices(tx) >= Limits.MAX_DEVICES) {
+        if (countDevices(tx) >= ClusterLimits.MAX_DEVICES) {
             String template = "the cluster has reached its limit of %s devices";
-            return rejected(device.id(), Reason.LIMIT_REACHED, template, Limits.MAX_DEVICES);
+            return rejected(device.id(), Reason.LIMIT_REACHED, template, ClusterLimits.MAX_DEVICES);
         }
         Duration ttl = device.ttl();
-        TemplatedMessage error = ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(Limits.MAX_DEVICE_TTL) > 0)
+        TemplatedMessage error = ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(ClusterLimits.MAX_DEVICE_TTL) > 0)
                 ? TemplatedMessage.of(
-                        "a device's lifetime must be between 1 second and %s days", Limits.MAX_DEVICE_TTL.toDays())
+                        "a device's lifetime must be between 1 second and %s days",
+                        ClusterLimits.MAX_DEVICE_TTL.toDays())
                 : TokenHandler.validate(device.tags());
         return error == null ? null : rejected(device.id(), Reason.INVALID, error);
     }

@@ -6,7 +6,7 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
@@ -50,8 +50,8 @@ final class ClusterLifecycleHandler {
                     + " must increase by exactly 1, but the request specifies %s";
             return rejected(command.survivor(), Reason.INVALID, template, cluster.epoch(), command.epoch());
         }
-        if (command.reason().length() > Limits.MAX_REASON_LENGTH) {
-            return NodeHandler.reasonTooLong(command.survivor());
+        if (command.reason().length() > ClusterLimits.MAX_REASON_LENGTH) {
+            return NodeCommandHandler.reasonTooLong(command.survivor());
         }
         Node survivor = tx.nodes().get(command.survivor());
         if (survivor != null && !(survivor.isManager() && survivor.isActive())) {

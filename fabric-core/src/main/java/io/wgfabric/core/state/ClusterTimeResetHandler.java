@@ -6,7 +6,7 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
@@ -103,7 +103,7 @@ final class ClusterTimeResetHandler {
      */
     private static AddressHold clampHold(StateTransaction tx, AddressHold hold, Instant now) {
         Token token = hold.token() == null ? null : tx.tokens.get(hold.token());
-        Instant latest = token == null ? now.plus(Limits.ADDRESS_COOL_DOWN) : token.expires();
+        Instant latest = token == null ? now.plus(ClusterLimits.ADDRESS_COOL_DOWN) : token.expires();
         return hold.until().isAfter(latest) ? new AddressHold(latest, hold.token()) : hold;
     }
 }

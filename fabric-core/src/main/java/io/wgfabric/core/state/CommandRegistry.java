@@ -30,7 +30,7 @@ import io.wgfabric.api.Command.SetPolicy;
 import io.wgfabric.api.Command.SetTime;
 import io.wgfabric.api.Command.SetUpstream;
 import io.wgfabric.api.Command.TagNode;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -92,8 +92,8 @@ public final class CommandRegistry {
                     JoinNode.class,
                     c -> new PermissionRequirement(c.node(), null, false, true),
                     (tx, envelope, c) -> JoinHandler.join(tx, envelope.actor(), c)),
-            define("update-node/1", 1, UpdateNode.class, c -> self(c.node()), NodeHandler::update),
-            define("remove-node/1", 1, RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeHandler::remove),
+            define("update-node/1", 1, UpdateNode.class, c -> self(c.node()), NodeCommandHandler::update),
+            define("remove-node/1", 1, RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeCommandHandler::remove),
             define(
                     "quarantine-node/1",
                     1,
@@ -200,9 +200,9 @@ public final class CommandRegistry {
                     SetTime.class,
                     c -> admins("time"),
                     (tx, envelope, c) -> ClusterTimeResetHandler.set(tx, envelope)),
-            define("renew-node/1", 5, RenewNode.class, c -> operators(c.node()), NodeHandler::renew),
-            define("rename-node/1", 5, RenameNode.class, c -> operators(c.node()), NodeHandler::rename),
-            define("tag-node/1", 5, TagNode.class, c -> operators(c.node()), NodeHandler::tag),
+            define("renew-node/1", 5, RenewNode.class, c -> operators(c.node()), NodeCommandHandler::renew),
+            define("rename-node/1", 5, RenameNode.class, c -> operators(c.node()), NodeCommandHandler::rename),
+            define("tag-node/1", 5, TagNode.class, c -> operators(c.node()), NodeCommandHandler::tag),
             define("set-policy/1", 5, SetPolicy.class, c -> admins("policy"), AccessPolicyHandler::set),
             define(
                     "change-dns/1",
@@ -309,7 +309,7 @@ public final class CommandRegistry {
 
     /** Builds the request for the application's {@link Authorizer}. Null if the command is exempt from that check. */
     public static Authorizer.@Nullable AuthorizationRequest authorizationRequest(
-            FabricView view, Actor actor, Command command) {
+            FabricStateView view, Actor actor, Command command) {
         Object subject = requirement(command).subject();
         boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
         if (actor.kind() == Actor.Kind.SYSTEM

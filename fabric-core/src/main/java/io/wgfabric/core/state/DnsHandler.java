@@ -8,7 +8,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.ChangeDns;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.DnsRecord;
@@ -43,9 +43,9 @@ final class DnsHandler {
                 records.add(record);
             }
         }
-        if (records.size() > Limits.MAX_DNS_RECORDS) {
+        if (records.size() > ClusterLimits.MAX_DNS_RECORDS) {
             String template = "the cluster has reached its limit of %s DNS records";
-            return rejected(SUBJECT, Reason.LIMIT_REACHED, template, Limits.MAX_DNS_RECORDS);
+            return rejected(SUBJECT, Reason.LIMIT_REACHED, template, ClusterLimits.MAX_DNS_RECORDS);
         }
         String domain = command.domain() == null ? cluster.dns().domain() : command.domain();
         DnsSettings dns;
@@ -64,9 +64,9 @@ final class DnsHandler {
         Cluster cluster = tx.requireCluster();
         DnsSettings.Upstream upstream = command.upstream();
         DnsSettings dns = cluster.dns().withUpstream(upstream);
-        if (dns.upstreams().size() > Limits.MAX_DNS_UPSTREAMS) {
+        if (dns.upstreams().size() > ClusterLimits.MAX_DNS_UPSTREAMS) {
             String template = "the cluster has reached its limit of %s private domains; see 'fabric dns list'";
-            return rejected(SUBJECT, Reason.LIMIT_REACHED, template, Limits.MAX_DNS_UPSTREAMS);
+            return rejected(SUBJECT, Reason.LIMIT_REACHED, template, ClusterLimits.MAX_DNS_UPSTREAMS);
         }
         tx.cluster = cluster.withDns(dns);
         tx.events.add(new Event.DnsChanged(dns));

@@ -2,11 +2,11 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.state.model.AuditLogHashChain;
@@ -33,7 +33,7 @@ public final class FabricStateMachine {
             TemplatedMessage.of("this request ID was already used for a different request; use a new ID");
 
     /** The new state and the outcome after applying one command. */
-    public record ApplyResult(FabricState state, Outcome outcome) {}
+    public record ApplyResult(FabricState state, CommandOutcome outcome) {}
 
     private FabricStateMachine() {}
 
@@ -70,14 +70,14 @@ public final class FabricStateMachine {
             // Roll back the handler's partial changes.
             tx = new StateTransaction(state, tx.revision, time, envelope.actor());
         }
-        Outcome outcome = rejection == null
-                ? new Outcome.Accepted(tx.revision, tx.events)
-                : new Outcome.Rejected(tx.revision, rejection);
+        CommandOutcome outcome = rejection == null
+                ? new CommandOutcome.Accepted(tx.revision, tx.events)
+                : new CommandOutcome.Rejected(tx.revision, rejection);
         boolean separatesRoutineAudit = FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION);
         boolean routine = separatesRoutineAudit && isRoutine(envelope.actor(), envelope.command(), rejection != null);
         AuditLogHashChain updatedChain = (routine ? state.routineAudit() : state.audit())
                 .append(
-                        routine ? Limits.MAX_ROUTINE_AUDIT_ENTRIES : Limits.MAX_AUDIT_ENTRIES,
+                        routine ? ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES : ClusterLimits.MAX_AUDIT_ENTRIES,
                         new AuditEntry(
                                 0,
                                 tx.revision,
@@ -125,7 +125,7 @@ public final class FabricStateMachine {
 
     private static ApplyResult rejectWithoutRecording(FabricState state, Reason reason, TemplatedMessage message) {
         CommandRejection rejection = new CommandRejection(reason, render(state, message));
-        return new ApplyResult(state, new Outcome.Rejected(state.revision(), rejection));
+        return new ApplyResult(state, new CommandOutcome.Rejected(state.revision(), rejection));
     }
 
     /**

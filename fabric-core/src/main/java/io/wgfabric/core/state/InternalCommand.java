@@ -4,7 +4,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
@@ -69,7 +69,7 @@ public sealed interface InternalCommand extends Command.Internal {
      * @param ttl the length of the validity period
      * @param uses the maximum number of joins; 0 for unlimited
      * @param approval true if joining nodes need an operator's approval, otherwise null; not allowed for managers
-     * @param grace how long its ephemeral nodes can be offline; null for {@link Limits#DEFAULT_EPHEMERAL_GRACE}
+     * @param grace how long its ephemeral nodes can be offline; null for {@link ClusterLimits#DEFAULT_EPHEMERAL_GRACE}
      */
     record CreateToken(
             TokenId token,
@@ -317,7 +317,7 @@ public sealed interface InternalCommand extends Command.Internal {
      * Sets the gateway nodes and their shared settings. For an import, it also adds pools and devices atomically.
      *
      * @param shared the gateway settings; without addresses, the current ones are kept or one is allocated
-     * @param nodes at most {@link Limits#MAX_GATEWAYS} hubs; empty to stop serving devices
+     * @param nodes at most {@link ClusterLimits#MAX_GATEWAYS} hubs; empty to stop serving devices
      * @param sealing the generation of the sealing key that encrypts all secrets in this command
      * @param secret the sealed private key; null to keep the current one
      */

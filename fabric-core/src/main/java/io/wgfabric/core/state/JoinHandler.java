@@ -4,7 +4,7 @@ import static io.wgfabric.core.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
@@ -122,9 +122,9 @@ final class JoinHandler {
             return conflict;
         }
         if (command.role() == Role.MGMT
-                && tx.nodes().values().stream().filter(Node::isManager).count() >= Limits.MAX_MANAGERS) {
+                && tx.nodes().values().stream().filter(Node::isManager).count() >= ClusterLimits.MAX_MANAGERS) {
             String template = "the cluster has reached its limit of %s managers; remove one first";
-            return rejected(command.node(), Reason.LIMIT_REACHED, template, Limits.MAX_MANAGERS);
+            return rejected(command.node(), Reason.LIMIT_REACHED, template, ClusterLimits.MAX_MANAGERS);
         }
         return null;
     }
@@ -138,7 +138,7 @@ final class JoinHandler {
         if (tx.nodes().containsKey(node)) {
             return rejected(node, Reason.NODE_EXISTS, "this node is already a member of the cluster");
         }
-        CommandHandlerResult nameRejection = NodeHandler.validateName(tx, node, name);
+        CommandHandlerResult nameRejection = NodeCommandHandler.validateName(tx, node, name);
         if (nameRejection != null) {
             return nameRejection;
         }
@@ -149,9 +149,12 @@ final class JoinHandler {
                 return rejected(node, Reason.KEY_TAKEN, template, holder);
             }
         }
-        if (tx.nodes().size() >= Limits.MAX_NODES) {
+        if (tx.nodes().size() >= ClusterLimits.MAX_NODES) {
             return rejected(
-                    node, Reason.LIMIT_REACHED, "the cluster has reached its limit of %s nodes", Limits.MAX_NODES);
+                    node,
+                    Reason.LIMIT_REACHED,
+                    "the cluster has reached its limit of %s nodes",
+                    ClusterLimits.MAX_NODES);
         }
         return null;
     }

@@ -31,7 +31,7 @@ final class KeyRotationHandler {
     static CommandHandlerResult rotate(StateTransaction tx, RotateNodeKey command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeHandler.nodeNotFound(command.node());
+            return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (node.isDevice()) {
             String template = "cannot rotate the key of %s: it is an agentless device with a fixed"
@@ -56,7 +56,7 @@ final class KeyRotationHandler {
     static CommandHandlerResult publish(StateTransaction tx, PublishKey command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeHandler.nodeNotFound(command.node());
+            return NodeCommandHandler.nodeNotFound(command.node());
         }
         Phase expectedPhase = command.plane() == InterfaceSlot.SPARE ? Phase.REKEY_SPARE : Phase.REKEY_MAIN;
         if (node.rotation() == null || node.rotation().phase() != expectedPhase) {
@@ -82,7 +82,7 @@ final class KeyRotationHandler {
     static CommandHandlerResult advance(StateTransaction tx, AdvanceRotation command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeHandler.nodeNotFound(command.node());
+            return NodeCommandHandler.nodeNotFound(command.node());
         }
         KeyRotation rotation = node.rotation();
         if (rotation == null || rotation.phase() != command.from()) {

@@ -14,7 +14,7 @@ final class NodeApprovalHandler {
     static CommandHandlerResult approve(StateTransaction tx, ApproveNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeHandler.nodeNotFound(command.node());
+            return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (!node.isPending()) {
             String template = node.isQuarantined()

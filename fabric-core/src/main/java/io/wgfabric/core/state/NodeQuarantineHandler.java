@@ -6,7 +6,7 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 import io.wgfabric.api.Command.QuarantineNode;
 import io.wgfabric.api.Command.ReleaseNode;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.node.Node;
@@ -28,16 +28,17 @@ final class NodeQuarantineHandler {
     static CommandHandlerResult quarantine(StateTransaction tx, QuarantineNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeHandler.nodeNotFound(command.node());
+            return NodeCommandHandler.nodeNotFound(command.node());
         }
-        if (command.reason().length() > Limits.MAX_REASON_LENGTH) {
-            return NodeHandler.reasonTooLong(node.id());
+        if (command.reason().length() > ClusterLimits.MAX_REASON_LENGTH) {
+            return NodeCommandHandler.reasonTooLong(node.id());
         }
         Duration period = command.period();
         if (period != null
-                && (period.compareTo(MIN_DURATION) < 0 || period.compareTo(Limits.MAX_QUARANTINE_DURATION) > 0)) {
+                && (period.compareTo(MIN_DURATION) < 0
+                        || period.compareTo(ClusterLimits.MAX_QUARANTINE_DURATION) > 0)) {
             String template = "the quarantine duration must be between 1 second and %s days";
-            return rejected(node.id(), Reason.INVALID, template, Limits.MAX_QUARANTINE_DURATION.toDays());
+            return rejected(node.id(), Reason.INVALID, template, ClusterLimits.MAX_QUARANTINE_DURATION.toDays());
         }
         if (node.isPending()) {
             String template = "node %s is pending approval and cannot be quarantined; remove it instead";
@@ -52,8 +53,8 @@ final class NodeQuarantineHandler {
                     node.name(),
                     node.status().cause());
         }
-        if (NodeHandler.isLastActiveManager(tx, node)) {
-            return NodeHandler.lastManagerRejection(node.id(), "quarantined");
+        if (NodeCommandHandler.isLastActiveManager(tx, node)) {
+            return NodeCommandHandler.lastManagerRejection(node.id(), "quarantined");
         }
         Instant until = period == null ? null : tx.time.plus(period).truncatedTo(ChronoUnit.MILLIS);
         applyQuarantine(tx, node, command.reason(), until);
@@ -79,7 +80,7 @@ final class NodeQuarantineHandler {
             if (node == null || (node.isQuarantined() && node.status().until() == null)) {
                 continue;
             }
-            if (NodeHandler.isLastActiveManager(tx, node)) {
+            if (NodeCommandHandler.isLastActiveManager(tx, node)) {
                 skippedLastManager = true;
                 continue;
             }
@@ -102,7 +103,7 @@ final class NodeQuarantineHandler {
     static CommandHandlerResult release(StateTransaction tx, ReleaseNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeHandler.nodeNotFound(command.node());
+            return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (!node.isQuarantined()) {
             String template = node.isPending()
@@ -117,7 +118,7 @@ final class NodeQuarantineHandler {
     static CommandHandlerResult expire(StateTransaction tx, EndQuarantine command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeHandler.nodeNotFound(command.node());
+            return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (!node.isQuarantined()
                 || !command.until().equals(node.status().until())

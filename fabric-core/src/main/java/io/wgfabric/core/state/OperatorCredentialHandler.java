@@ -8,7 +8,7 @@ import io.wgfabric.api.Command.CreateOperator;
 import io.wgfabric.api.Command.RevokeOperator;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
@@ -21,7 +21,7 @@ final class OperatorCredentialHandler {
         Operator operator = command.operator();
         if (!operator.name().chars().allMatch(c -> c > ' ' && c < 0x7f)) {
             String template = "an operator name must be 1 to %s printable characters without spaces";
-            return rejected(operator.id(), Reason.INVALID, template, Limits.MAX_TAG_LENGTH);
+            return rejected(operator.id(), Reason.INVALID, template, ClusterLimits.MAX_TAG_LENGTH);
         }
         if (tx.operators.containsKey(operator.id())) {
             String message = "this operator ID already exists; generate a new credential";
@@ -31,9 +31,9 @@ final class OperatorCredentialHandler {
             String template = "operator %s already exists; choose another name, or revoke that operator first";
             return rejected(operator.id(), Reason.OPERATOR_EXISTS, template, operator.name());
         }
-        if (tx.operators.size() >= Limits.MAX_OPERATORS) {
+        if (tx.operators.size() >= ClusterLimits.MAX_OPERATORS) {
             String template = "the cluster has reached its limit of %s operators; revoke one first";
-            return rejected(operator.id(), Reason.LIMIT_REACHED, template, Limits.MAX_OPERATORS);
+            return rejected(operator.id(), Reason.LIMIT_REACHED, template, ClusterLimits.MAX_OPERATORS);
         }
         tx.operators = tx.operators.plus(operator.id(), operator);
         tx.events.add(new Event.OperatorCreated(operator.id()));

@@ -3,7 +3,7 @@ package io.wgfabric.core.state;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.OperatorId;
@@ -141,7 +141,7 @@ final class StateTransaction {
         nodeTable = nodeTable.minus(node);
         secrets = secrets.minus(AgentlessDeviceHandler.pskSecretName(node.id()));
         for (Address address : node.addresses()) {
-            addresses = addresses.release(address, time.plus(Limits.ADDRESS_COOL_DOWN));
+            addresses = addresses.release(address, time.plus(ClusterLimits.ADDRESS_COOL_DOWN));
         }
         Token token = node.token() == null ? null : tokens.get(node.token());
         if (token != null) {
@@ -161,7 +161,7 @@ final class StateTransaction {
 
     private void recordRemovedManager(NodeId manager) {
         removedManagers = removedManagers.plus(manager, revision);
-        if (removedManagers.size() > Limits.MAX_REMOVED_MANAGERS) {
+        if (removedManagers.size() > ClusterLimits.MAX_REMOVED_MANAGERS) {
             var oldest = Collections.min(removedManagers.entrySet(), Map.Entry.comparingByValue());
             removedManagers = removedManagers.minus(oldest.getKey());
         }

@@ -9,12 +9,12 @@ import io.wgfabric.api.Command.SetHub;
 import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.NodeRouting;
+import io.wgfabric.api.node.NodeRoutingConfig;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.state.InternalCommand.OfferRoutes;
 import java.time.Duration;
@@ -68,7 +68,7 @@ final class SubnetRoutingHandler {
     static CommandHandlerResult setHub(StateTransaction tx, SetHub command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeHandler.nodeNotFound(command.node());
+            return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (command.hub() && node.endpoints().addresses().isEmpty()) {
             String template = "node %s cannot be a hub because it advertises no endpoint";
@@ -91,7 +91,7 @@ final class SubnetRoutingHandler {
     static CommandHandlerResult bypass(StateTransaction tx, InternalCommand.BypassHub command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeHandler.nodeNotFound(command.node());
+            return NodeCommandHandler.nodeNotFound(command.node());
         }
         tx.updateNode(node.withRouting(node.routing().withBypassed(command.bypassed())));
         String message = command.bypassed()
@@ -109,7 +109,7 @@ final class SubnetRoutingHandler {
      * Returns whether a node agrees to act as a hub. Managers always do. Other nodes agree by advertising a route to an
      * address pool.
      */
-    private static boolean consentsToHubRole(StateTransaction tx, Node node, NodeRouting routing) {
+    private static boolean consentsToHubRole(StateTransaction tx, Node node, NodeRoutingConfig routing) {
         return node.isManager()
                 || pools(tx).stream().anyMatch(pool -> routing.offered().contains(pool));
     }
@@ -136,13 +136,13 @@ final class SubnetRoutingHandler {
     static CommandHandlerResult advertise(StateTransaction tx, OfferRoutes command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeHandler.nodeNotFound(command.node());
+            return NodeCommandHandler.nodeNotFound(command.node());
         }
         TemplatedMessage error = validateRoutes(tx, command.networks());
         if (error != null) {
             return rejected(node.id(), Reason.INVALID, error);
         }
-        NodeRouting routing = node.routing().withAdvertised(command.networks());
+        NodeRoutingConfig routing = node.routing().withAdvertised(command.networks());
         boolean withdrewConsent = consentsToHubRole(tx, node, node.routing()) && !consentsToHubRole(tx, node, routing);
         if (withdrewConsent && isLastHub(tx, node)) {
             return lastHubRejection(node);
@@ -152,8 +152,8 @@ final class SubnetRoutingHandler {
     }
 
     private static @Nullable TemplatedMessage validateRoutes(StateTransaction tx, List<Prefix> networks) {
-        if (networks.size() > Limits.MAX_ROUTES) {
-            return TemplatedMessage.of("a node can advertise at most %s routes", Limits.MAX_ROUTES);
+        if (networks.size() > ClusterLimits.MAX_ROUTES) {
+            return TemplatedMessage.of("a node can advertise at most %s routes", ClusterLimits.MAX_ROUTES);
         }
         if (new TreeSet<>(networks).size() < networks.size()) {
             return TemplatedMessage.of("the list of routes contains a duplicate");
@@ -183,7 +183,7 @@ final class SubnetRoutingHandler {
     static CommandHandlerResult approve(StateTransaction tx, ApproveRoutes command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeHandler.nodeNotFound(command.node());
+            return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (new TreeSet<>(command.networks()).size() < command.networks().size()) {
             return rejected(node.id(), Reason.INVALID, "the list of routes contains a duplicate");
@@ -234,7 +234,7 @@ final class SubnetRoutingHandler {
                 }
             }
         }
-        NodeRouting routing = node.routing().withApproved(command.networks());
+        NodeRoutingConfig routing = node.routing().withApproved(command.networks());
         for (Prefix network : standby) {
             routing = routing.withActiveRoute(network, false);
         }

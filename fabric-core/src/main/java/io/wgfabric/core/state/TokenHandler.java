@@ -6,7 +6,7 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
@@ -51,9 +51,9 @@ final class TokenHandler {
                 return rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
             }
         }
-        if (tx.tokens.size() >= Limits.MAX_TOKENS && !evictUnusableToken(tx)) {
+        if (tx.tokens.size() >= ClusterLimits.MAX_TOKENS && !evictUnusableToken(tx)) {
             String template = "the cluster has reached its limit of %s tokens; revoke unused tokens first";
-            return rejected(command.token(), Reason.LIMIT_REACHED, template, Limits.MAX_TOKENS);
+            return rejected(command.token(), Reason.LIMIT_REACHED, template, ClusterLimits.MAX_TOKENS);
         }
         if (command.address() != null) {
             tx.addresses = tx.addresses.holdForToken(command.address(), command.token(), expires);
@@ -86,15 +86,15 @@ final class TokenHandler {
     }
 
     static @Nullable TemplatedMessage validate(Set<String> tags) {
-        if (tags.size() > Limits.MAX_TAGS) {
-            return TemplatedMessage.of("a token or node can have at most %s tags", Limits.MAX_TAGS);
+        if (tags.size() > ClusterLimits.MAX_TAGS) {
+            return TemplatedMessage.of("a token or node can have at most %s tags", ClusterLimits.MAX_TAGS);
         }
         for (String tag : tags) {
             if (tag.isEmpty()
-                    || tag.length() > Limits.MAX_TAG_LENGTH
+                    || tag.length() > ClusterLimits.MAX_TAG_LENGTH
                     || !tag.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
                 return TemplatedMessage.of(
-                        "a tag must be 1 to %s printable characters without spaces", Limits.MAX_TAG_LENGTH);
+                        "a tag must be 1 to %s printable characters without spaces", ClusterLimits.MAX_TAG_LENGTH);
             }
         }
         return null;
@@ -106,12 +106,13 @@ final class TokenHandler {
         if (notBefore != null && (notBefore.isBefore(Instant.EPOCH) || notBefore.isAfter(CommandEnvelope.MAX_TIME))) {
             return TemplatedMessage.of("a token's start time must be between 1970 and 2200");
         }
-        if (ttl.compareTo(Limits.MIN_TOKEN_TTL) < 0 || ttl.compareTo(Limits.MAX_TOKEN_TTL) > 0) {
+        if (ttl.compareTo(ClusterLimits.MIN_TOKEN_TTL) < 0 || ttl.compareTo(ClusterLimits.MAX_TOKEN_TTL) > 0) {
             return TemplatedMessage.of(
-                    "a token's TTL must be between 1 second and %s days", Limits.MAX_TOKEN_TTL.toDays());
+                    "a token's TTL must be between 1 second and %s days", ClusterLimits.MAX_TOKEN_TTL.toDays());
         }
-        if (command.uses() < 0 || command.uses() > Limits.MAX_TOKEN_USES) {
-            return TemplatedMessage.of("a token must allow 1 to %s uses, or unlimited uses", Limits.MAX_TOKEN_USES);
+        if (command.uses() < 0 || command.uses() > ClusterLimits.MAX_TOKEN_USES) {
+            return TemplatedMessage.of(
+                    "a token must allow 1 to %s uses, or unlimited uses", ClusterLimits.MAX_TOKEN_USES);
         }
         TemplatedMessage tagError = validate(command.tags());
         if (tagError != null) {
@@ -128,11 +129,11 @@ final class TokenHandler {
         Duration grace = command.grace();
         if (grace != null
                 && (!command.ephemeral()
-                        || grace.compareTo(Limits.MIN_EPHEMERAL_GRACE) < 0
-                        || grace.compareTo(Limits.MAX_EPHEMERAL_GRACE) > 0)) {
+                        || grace.compareTo(ClusterLimits.MIN_EPHEMERAL_GRACE) < 0
+                        || grace.compareTo(ClusterLimits.MAX_EPHEMERAL_GRACE) > 0)) {
             return TemplatedMessage.of(
                     "a grace period applies only to ephemeral nodes and must be between %s seconds and %s days",
-                    Limits.MIN_EPHEMERAL_GRACE.toSeconds(), Limits.MAX_EPHEMERAL_GRACE.toDays());
+                    ClusterLimits.MIN_EPHEMERAL_GRACE.toSeconds(), ClusterLimits.MAX_EPHEMERAL_GRACE.toDays());
         }
         if (command.address() != null && command.uses() != 1) {
             return TemplatedMessage.of("a token with a fixed address must be single-use; use --uses 1");

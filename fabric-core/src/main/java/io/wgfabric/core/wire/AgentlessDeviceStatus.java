@@ -1,6 +1,6 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
 import java.util.Objects;
@@ -18,7 +18,7 @@ public record AgentlessDeviceStatus(
     public AgentlessDeviceStatus {
         Objects.requireNonNull(device);
         Objects.requireNonNull(endpoint);
-        handshakeMillis = Math.max(0, Math.min(handshakeMillis, Limits.MAX_DEVICE_TTL.toMillis()));
+        handshakeMillis = Math.max(0, Math.min(handshakeMillis, ClusterLimits.MAX_DEVICE_TTL.toMillis()));
         if (receivedBytes < 0 || sentBytes < 0) {
             throw new IllegalArgumentException(
                     "the byte counters reported for a WireGuard client's tunnel must not be negative");

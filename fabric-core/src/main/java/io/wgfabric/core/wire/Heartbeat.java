@@ -1,7 +1,7 @@
 package io.wgfabric.core.wire;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
@@ -110,8 +110,8 @@ public record Heartbeat(
         public ForwardingReport {
             unreachable = List.copyOf(unreachable);
             devices = List.copyOf(devices);
-            if (unreachable.size() > Limits.MAX_ROUTES || devices.size() > MAX_DEVICES) {
-                throw new IllegalArgumentException("a heartbeat can list at most " + Limits.MAX_ROUTES
+            if (unreachable.size() > ClusterLimits.MAX_ROUTES || devices.size() > MAX_DEVICES) {
+                throw new IllegalArgumentException("a heartbeat can list at most " + ClusterLimits.MAX_ROUTES
                         + " unreachable subnets and " + MAX_DEVICES + " agentless WireGuard clients");
             }
         }

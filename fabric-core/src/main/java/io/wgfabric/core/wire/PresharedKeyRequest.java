@@ -1,12 +1,12 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
 import java.util.List;
 import java.util.Objects;
 
-/** A node's request for the pre-shared keys of at most {@link Limits#MAX_PSKS_PER_REQUEST} tunnels. */
+/** A node's request for the pre-shared keys of at most {@link ClusterLimits#MAX_PSKS_PER_REQUEST} tunnels. */
 public record PresharedKeyRequest(List<PeerPair> pairs) {
 
     /**
@@ -27,9 +27,9 @@ public record PresharedKeyRequest(List<PeerPair> pairs) {
 
     public PresharedKeyRequest {
         pairs = List.copyOf(pairs);
-        if (pairs.size() > Limits.MAX_PSKS_PER_REQUEST) {
+        if (pairs.size() > ClusterLimits.MAX_PSKS_PER_REQUEST) {
             throw new IllegalArgumentException("a request for pre-shared keys must list at most "
-                    + Limits.MAX_PSKS_PER_REQUEST + " pairs of WireGuard keys");
+                    + ClusterLimits.MAX_PSKS_PER_REQUEST + " pairs of WireGuard keys");
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.core.wire;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
@@ -68,7 +68,7 @@ public record TokenInfo(
             @Nullable Instant removed) {}
 
     /** Returns this token's details, including the nodes that joined with it. They are in join order. */
-    public TokenDetails withJoinedNodes(FabricView view, @Nullable Boolean stale) {
+    public TokenDetails withJoinedNodes(FabricStateView view, @Nullable Boolean stale) {
         Stream<JoinedNode> current =
                 nodes.stream().flatMap(node -> view.node(node).stream()).map(node -> joinedNode(node, null));
         Stream<JoinedNode> removed = view.removedNodes().stream()

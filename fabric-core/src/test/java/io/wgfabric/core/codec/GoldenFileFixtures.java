@@ -1,9 +1,9 @@
 package io.wgfabric.core.codec;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -292,9 +292,9 @@ public final class GoldenFileFixtures {
         return envelope(new Command.SetTime()).proposedBy(NODE.text());
     }
 
-    static Map<String, Outcome> outcomes() {
+    static Map<String, CommandOutcome> outcomes() {
         Revision revision = new Revision(42);
-        Map<String, Outcome> outcomes = new LinkedHashMap<>();
+        Map<String, CommandOutcome> outcomes = new LinkedHashMap<>();
         for (Event event : List.of(
                 new Event.ClusterBootstrapped(ClusterId.of(3)),
                 new Event.TokenCreated(TOKEN),
@@ -320,13 +320,15 @@ public final class GoldenFileFixtures {
                 new Event.TokenUsed(TokenId.of(2), NODE),
                 new Event.DnsChanged(DNS))) {
             outcomes.put(
-                    "accepted-" + event.getClass().getSimpleName(), new Outcome.Accepted(revision, List.of(event)));
+                    "accepted-" + event.getClass().getSimpleName(),
+                    new CommandOutcome.Accepted(revision, List.of(event)));
         }
         DnsSettings forwarded = DNS.withUpstream(UPSTREAM);
-        outcomes.put("accepted-upstream", new Outcome.Accepted(revision, List.of(new Event.DnsChanged(forwarded))));
+        outcomes.put(
+                "accepted-upstream", new CommandOutcome.Accepted(revision, List.of(new Event.DnsChanged(forwarded))));
         outcomes.put(
                 "rejected",
-                new Outcome.Rejected(
+                new CommandOutcome.Rejected(
                         revision, new CommandRejection(CommandRejection.Reason.POOL_EXHAUSTED, "no address is left")));
         return outcomes;
     }

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
@@ -80,7 +80,7 @@ class GoldenFormatTest {
     @ParameterizedTest
     @MethodSource("outcomeNames")
     void outcomeMatchesGoldenFile(String name) {
-        Outcome value = value(GoldenFileFixtures.outcomes(), name);
+        CommandOutcome value = value(GoldenFileFixtures.outcomes(), name);
         byte[] encoded = StateCodec.encode(value);
         assertEquals(value, StateCodec.decodeOutcome(GoldenFiles.read("outcome/" + name, encoded)));
         GoldenFiles.check("outcome/" + name, encoded);
@@ -171,13 +171,13 @@ class GoldenFormatTest {
         for (Command command : GoldenFileFixtures.commands().values()) {
             seen.add(command.getClass());
         }
-        for (Outcome outcome : GoldenFileFixtures.outcomes().values()) {
+        for (CommandOutcome outcome : GoldenFileFixtures.outcomes().values()) {
             seen.add(outcome.getClass());
-            if (outcome instanceof Outcome.Accepted accepted) {
+            if (outcome instanceof CommandOutcome.Accepted accepted) {
                 accepted.events().forEach(event -> seen.add(event.getClass()));
             }
         }
-        for (Class<?> sealed : List.of(Command.class, InternalCommand.class, Event.class, Outcome.class)) {
+        for (Class<?> sealed : List.of(Command.class, InternalCommand.class, Event.class, CommandOutcome.class)) {
             permittedRecords(sealed)
                     .filter(Class::isRecord)
                     .forEach(type -> assertTrue(seen.contains(type), "no golden value for " + type.getSimpleName()));

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -357,7 +357,7 @@ final class FuzzTargets {
                 FabricStateMachine.apply(state, envelope, StateCodec.fingerprint(envelope));
         assertEquals(result.outcome(), StateCodec.decodeOutcome(StateCodec.encode(result.outcome())));
         FabricState after = result.state();
-        if (result.outcome() instanceof Outcome.Rejected) {
+        if (result.outcome() instanceof CommandOutcome.Rejected) {
             assertEquals(state, ClusterStateFixtures.withoutBookkeeping(after, state));
             assertSame(state.nodes(), after.nodes());
             return false;

@@ -1,6 +1,6 @@
 package io.wgfabric.core.manager;
 
-import static io.wgfabric.core.JavaProxyStubs.stub;
+import static io.wgfabric.core.DynamicProxyStubs.stub;
 import static io.wgfabric.core.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.Outcome;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
  */
 class NodeLifecycleAutomationTest {
     private static final NodeId NODE = NodeId.of(1);
-    private static final Duration GRACE = Limits.DEFAULT_EPHEMERAL_GRACE;
+    private static final Duration GRACE = ClusterLimits.DEFAULT_EPHEMERAL_GRACE;
 
     private Instant now = TestStateMachine.START;
     private boolean isLeader = true;
@@ -218,7 +218,7 @@ class NodeLifecycleAutomationTest {
         joinEphemeral(null);
         submit(new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
         now = now.plus(Duration.ofMinutes(1));
-        List<CompletableFuture<Outcome>> submissions = new ArrayList<>();
+        List<CompletableFuture<CommandOutcome>> submissions = new ArrayList<>();
         Fabric slowFabric = stub(Fabric.class, (proxy, method, arguments) -> {
             if (!method.getName().equals("submit")) {
                 return method.invoke(fabric, arguments);

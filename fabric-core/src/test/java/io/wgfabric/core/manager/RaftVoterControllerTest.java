@@ -1,6 +1,6 @@
 package io.wgfabric.core.manager;
 
-import static io.wgfabric.core.JavaProxyStubs.stub;
+import static io.wgfabric.core.DynamicProxyStubs.stub;
 import static io.wgfabric.core.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

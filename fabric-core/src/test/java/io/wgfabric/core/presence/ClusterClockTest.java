@@ -1,6 +1,6 @@
 package io.wgfabric.core.presence;
 
-import static io.wgfabric.core.JavaProxyStubs.stub;
+import static io.wgfabric.core.DynamicProxyStubs.stub;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;

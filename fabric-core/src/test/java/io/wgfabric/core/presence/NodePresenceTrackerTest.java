@@ -40,13 +40,13 @@ class NodePresenceTrackerTest {
         assertEquals(
                 Optional.empty(), presence.last(NODE), "a liveness signal before the first heartbeat must be ignored");
         presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
-        presence.gossip(BroadcastCapturingRaftLog.create(datagram -> {}));
+        presence.gossip(ReplicatedLogStub.create(datagram -> {}));
         Instant first = now;
         now = now.plusSeconds(10);
         presence.confirmAlive(NODE, Duration.ofSeconds(1));
         presence.confirmAlive(NODE, Duration.ofSeconds(5));
         NodePresenceTracker other = new NodePresenceTracker(clock);
-        presence.gossip(BroadcastCapturingRaftLog.create(datagram -> other.onGossip("m1", datagram)));
+        presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
 
         assertEquals(
                 new NodePresenceTracker.LastHeartbeat(now.minusSeconds(1), first, "m1", "192.0.2.7", heartbeat(7)),
@@ -68,7 +68,7 @@ class NodePresenceTrackerTest {
         byte[][] sent = new byte[1][];
         presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
         now = now.plusSeconds(2);
-        presence.gossip(BroadcastCapturingRaftLog.create(datagram -> sent[0] = datagram));
+        presence.gossip(ReplicatedLogStub.create(datagram -> sent[0] = datagram));
         other.onGossip("m1", sent[0]);
         assertEquals(now.minusSeconds(2), other.last(NODE).orElseThrow().at());
         assertEquals(new Revision(7), other.last(NODE).orElseThrow().heartbeat().settled());
@@ -81,7 +81,7 @@ class NodePresenceTrackerTest {
         byte[][] sent = new byte[1][];
         presence.recordHeartbeat(NODE, heartbeat(1));
         now = now.plus(Duration.ofSeconds(3));
-        presence.gossip(BroadcastCapturingRaftLog.create(datagram -> sent[0] = datagram));
+        presence.gossip(ReplicatedLogStub.create(datagram -> sent[0] = datagram));
         other.recordHeartbeat(NODE, heartbeat(2));
         other.onGossip("m1", sent[0]);
         assertEquals(new Revision(2), other.last(NODE).orElseThrow().heartbeat().settled());
@@ -99,7 +99,7 @@ class NodePresenceTrackerTest {
         private final NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3600));
 
         void gossip() {
-            sender.gossip(BroadcastCapturingRaftLog.create(datagram -> receiver.onGossip("m1", datagram)));
+            sender.gossip(ReplicatedLogStub.create(datagram -> receiver.onGossip("m1", datagram)));
         }
     }
 
@@ -125,13 +125,13 @@ class NodePresenceTrackerTest {
         now = now.plusSeconds(3);
         presence.recordHeartbeat(NODE, heartbeat(2));
         Instant last = now;
-        presence.gossip(BroadcastCapturingRaftLog.create(datagram -> {}));
+        presence.gossip(ReplicatedLogStub.create(datagram -> {}));
         now = now.plusSeconds(60);
         NodePresenceTracker restarted = new NodePresenceTracker(clock);
         assertEquals(Status.SUSPECT, restarted.status(NODE));
 
-        restarted.gossip(BroadcastCapturingRaftLog.create(datagram -> presence.onGossip("m2", datagram)));
-        presence.gossip(BroadcastCapturingRaftLog.create(datagram -> restarted.onGossip("m1", datagram)));
+        restarted.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m2", datagram)));
+        presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m1", datagram)));
 
         NodePresenceTracker.LastHeartbeat lastHeartbeat = restarted.last(NODE).orElseThrow();
         assertEquals(last, lastHeartbeat.at());
@@ -144,7 +144,7 @@ class NodePresenceTrackerTest {
         NodePresenceTracker other = new NodePresenceTracker(clock);
         Instant start = now;
         presence.recordHeartbeat(NODE, heartbeat(1));
-        presence.gossip(BroadcastCapturingRaftLog.create(datagram -> other.onGossip("m1", datagram)));
+        presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
         now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
         other.recordHeartbeat(NODE, heartbeat(1));
         assertEquals(start, other.last(NODE).orElseThrow().since());

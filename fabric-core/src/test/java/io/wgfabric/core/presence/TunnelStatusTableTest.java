@@ -107,7 +107,7 @@ class TunnelStatusTableTest {
         NodePresenceTracker sender = new NodePresenceTracker(() -> now);
         NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3_600));
         List<byte[]> sent = new ArrayList<>();
-        ReplicatedLog log = BroadcastCapturingRaftLog.create(sent::add);
+        ReplicatedLog log = ReplicatedLogStub.create(sent::add);
         sender.recordHeartbeat(TWO, heartbeat());
         sender.recordHeartbeat(ONE, heartbeat(direct(TWO, 7L), direct(NodeId.of(77), 7L)));
         now = now.plusSeconds(2);
@@ -132,7 +132,7 @@ class TunnelStatusTableTest {
         LongStream.range(1_000, 2_000)
                 .forEach(number -> sender.recordHeartbeat(NodeId.of(number), heartbeat(maxReports)));
         List<byte[]> sent = new ArrayList<>();
-        sender.gossip(BroadcastCapturingRaftLog.create(sent::add));
+        sender.gossip(ReplicatedLogStub.create(sent::add));
 
         assertTrue(sent.stream().allMatch(datagram -> datagram.length <= ReplicatedLog.MAX_DATAGRAM_BYTES));
         assertEquals(2, sent.stream().filter(datagram -> datagram[0] == '{').count());

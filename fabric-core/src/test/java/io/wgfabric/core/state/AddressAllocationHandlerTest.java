@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.OperatorId;
@@ -47,19 +47,19 @@ class AddressAllocationHandlerTest {
         token = machine.token(1, Role.PEER, 0);
     }
 
-    private Outcome addPool(String pool) {
+    private CommandOutcome addPool(String pool) {
         return machine.apply(ADMIN, new Command.AddPool(Prefix.parse(pool)));
     }
 
-    private Outcome reserve(String address, String name) {
+    private CommandOutcome reserve(String address, String name) {
         return machine.apply(ADMIN, new Command.ReserveAddress(Address.parse(address), new NodeName(name)));
     }
 
-    private Outcome release(String address) {
+    private CommandOutcome release(String address) {
         return machine.apply(ADMIN, new Command.ReleaseAddress(Address.parse(address)));
     }
 
-    private Outcome remove(long node) {
+    private CommandOutcome remove(long node) {
         return machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(node), "gone"));
     }
 
@@ -126,7 +126,7 @@ class AddressAllocationHandlerTest {
 
     @Test
     void enforcesPoolLimit() {
-        for (int i = 1; i < Limits.MAX_POOLS; i++) {
+        for (int i = 1; i < ClusterLimits.MAX_POOLS; i++) {
             addPool("10." + i + ".0.0/16").orThrow();
         }
         assertEquals(Reason.LIMIT_REACHED, reasonOf(addPool("10.200.0.0/16")));
@@ -139,13 +139,13 @@ class AddressAllocationHandlerTest {
                 machine.state, new Operator(OperatorId.of(9), "other", access, Bytes.of(new byte[32])));
         Actor actor = new Actor(Actor.Kind.OPERATOR, OperatorId.of(9).text(), "");
 
-        boolean added =
-                machine.apply(actor, new Command.AddPool(Prefix.parse("10.9.0.0/24"))) instanceof Outcome.Accepted;
+        boolean added = machine.apply(actor, new Command.AddPool(Prefix.parse("10.9.0.0/24")))
+                instanceof CommandOutcome.Accepted;
         boolean reserved =
                 machine.apply(actor, new Command.ReserveAddress(Address.parse("10.0.0.9"), new NodeName("db-1")))
-                        instanceof Outcome.Accepted;
-        boolean released =
-                machine.apply(actor, new Command.ReleaseAddress(Address.parse("10.0.0.9"))) instanceof Outcome.Accepted;
+                        instanceof CommandOutcome.Accepted;
+        boolean released = machine.apply(actor, new Command.ReleaseAddress(Address.parse("10.0.0.9")))
+                instanceof CommandOutcome.Accepted;
 
         assertEquals(access == Operator.AccessLevel.ADMIN, added);
         assertEquals(access != Operator.AccessLevel.VIEWER, reserved);
@@ -168,7 +168,7 @@ class AddressAllocationHandlerTest {
         reserve("10.0.0.1", "node7").orThrow();
         join(7);
         remove(7).orThrow();
-        machine.now = machine.now.plus(Limits.ADDRESS_COOL_DOWN.dividedBy(2));
+        machine.now = machine.now.plus(ClusterLimits.ADDRESS_COOL_DOWN.dividedBy(2));
 
         assertEquals(addresses("10.0.0.2"), join(1));
         assertEquals(addresses("10.0.0.1"), join(7));
@@ -223,7 +223,7 @@ class AddressAllocationHandlerTest {
         remove(1).orThrow();
         assertEquals(AddressStatus.State.RESTING, status("10.0.0.1").state());
         assertEquals(
-                machine.state.time().plus(Limits.ADDRESS_COOL_DOWN),
+                machine.state.time().plus(ClusterLimits.ADDRESS_COOL_DOWN),
                 status("10.0.0.1").usableFrom());
         release("10.0.0.1").orThrow();
         assertEquals(Reason.ADDRESS_UNKNOWN, reasonOf(release("10.0.0.1")));

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -46,7 +46,7 @@ class AddressAllocationTest {
         machine.commit(new Command.RemoveNode(NodeId.of(1), "gone"));
         assertEquals(Reason.POOL_EXHAUSTED, reasonOf(machine.join(token, 3)));
 
-        machine.now = machine.now.plus(Limits.ADDRESS_COOL_DOWN);
+        machine.now = machine.now.plus(ClusterLimits.ADDRESS_COOL_DOWN);
         TokenId newToken = machine.token(2, Role.PEER, 0);
         machine.join(newToken, 4).orThrow();
         assertEquals(List.of(freed), machine.node(4).addresses());

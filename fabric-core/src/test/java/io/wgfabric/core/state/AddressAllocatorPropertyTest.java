@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
@@ -312,7 +312,7 @@ class AddressAllocatorPropertyTest {
 
     @Test
     void prefersReleasedAddressesAboveReuseThreshold() {
-        int threshold = Limits.ADDRESS_REUSE_THRESHOLD;
+        int threshold = ClusterLimits.ADDRESS_REUSE_THRESHOLD;
         allocator = AddressAllocator.of(List.of(Prefix.parse("fd00::/64")));
         for (int i = 0; i <= threshold; i++) {
             AddressAllocator.Allocation allocation =

@@ -10,11 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
@@ -51,7 +51,7 @@ class ClusterTimeResetHandlerTest {
         return machine.token(token).stateAt(machine.state.time());
     }
 
-    private Outcome propose(String request, Instant time, Instant uptime, Command command) {
+    private CommandOutcome propose(String request, Instant time, Instant uptime, Command command) {
         return machine.apply(new CommandEnvelope(time, SYSTEM, new RequestId(request), command, uptime));
     }
 
@@ -90,13 +90,13 @@ class ClusterTimeResetHandlerTest {
     @Test
     void storedOutcomesExpireByClusterUptime() {
         machine.raiseLevel(FeatureLevels.CLUSTER_TIME);
-        Outcome first = propose("first", START, START, machine.createToken(1, Role.PEER, 1));
+        CommandOutcome first = propose("first", START, START, machine.createToken(1, Role.PEER, 1));
         IdempotencyTable full = machine.state.requests();
-        for (int i = full.order().size(); i < Limits.MAX_RETAINED_OUTCOMES; i++) {
+        for (int i = full.order().size(); i < ClusterLimits.MAX_RETAINED_OUTCOMES; i++) {
             full = full.plus(
                     new IdempotencyTable.RequestKey(Actor.Kind.PEER, "p", new RequestId("r" + i)),
                     Bytes.of(new byte[32]),
-                    new Outcome.Accepted(new Revision(1_000 + i), List.of()),
+                    new CommandOutcome.Accepted(new Revision(1_000 + i), List.of()),
                     START);
         }
         machine.state = ClusterStateFixtures.with(machine.state, full);
@@ -106,8 +106,8 @@ class ClusterTimeResetHandlerTest {
         assertEquals(Reason.TOO_MANY_REQUESTS, reasonOf(propose("next", jumped, START.plusSeconds(1), next)));
         assertEquals(first, propose("first", jumped, START.plusSeconds(1), machine.createToken(1, Role.PEER, 1)));
         assertInstanceOf(
-                Outcome.Accepted.class,
-                propose("next", CommandEnvelope.UNKNOWN_TIME, START.plus(Limits.OUTCOME_RETENTION), next));
+                CommandOutcome.Accepted.class,
+                propose("next", CommandEnvelope.UNKNOWN_TIME, START.plus(ClusterLimits.OUTCOME_RETENTION), next));
     }
 
     /**

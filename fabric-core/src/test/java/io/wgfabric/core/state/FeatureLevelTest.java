@@ -11,9 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
@@ -43,12 +43,12 @@ class FeatureLevelTest {
         return new ManagerEndpoints("m:7443", "m:7800", level, null);
     }
 
-    private Outcome join(long id, @Nullable Integer level) {
+    private CommandOutcome join(long id, @Nullable Integer level) {
         Command join = TestStateMachine.joinNode(token, id, Role.MGMT, services(level));
         return machine.apply(new Actor(Actor.Kind.TOKEN, token.text(), ""), join);
     }
 
-    private Outcome raise(int level) {
+    private CommandOutcome raise(int level) {
         return machine.apply(SYSTEM, new InternalCommand.RaiseLevel(level));
     }
 
@@ -61,7 +61,7 @@ class FeatureLevelTest {
         join(1, 2).orThrow();
         join(2, null).orThrow();
 
-        Outcome early = raise(2);
+        CommandOutcome early = raise(2);
         assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(early));
         assertEquals("upgrade the managers node2 first", messageOf(early));
         assertEquals(1, level());
@@ -99,7 +99,7 @@ class FeatureLevelTest {
     void rejectsOutdatedManagerWithoutConsumingToken() {
         raise(2).orThrow();
 
-        Outcome rejected = join(1, null);
+        CommandOutcome rejected = join(1, null);
         assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(rejected));
         assertTrue(messageOf(rejected).contains("install a newer version"));
         assertEquals(0, machine.token(token).used());
@@ -121,7 +121,7 @@ class FeatureLevelTest {
         raise(2).orThrow();
         Node node = machine.node(1);
 
-        Outcome rejected =
+        CommandOutcome rejected =
                 machine.apply(SYSTEM, new InternalCommand.UpdateNode(node.id(), node.endpoints(), services(null)));
 
         assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(rejected));

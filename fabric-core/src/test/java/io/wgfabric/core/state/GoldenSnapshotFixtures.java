@@ -12,12 +12,12 @@ import static io.wgfabric.core.codec.GoldenFileFixtures.key;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Cluster;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
@@ -32,7 +32,7 @@ import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.node.NodeRouting;
+import io.wgfabric.api.node.NodeRoutingConfig;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
@@ -137,11 +137,11 @@ public final class GoldenSnapshotFixtures {
         FabricState base = baseState();
         Node manager = Objects.requireNonNull(base.nodes().get(NODE));
         List<Prefix> advertised = List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0"));
-        Node router = manager.withRouting(new NodeRouting(true, advertised, advertised.subList(0, 1)))
+        Node router = manager.withRouting(new NodeRoutingConfig(true, advertised, advertised.subList(0, 1)))
                 .withKeys(manager.keys(), LATER);
         NodeId peerId = NodeId.of(0x7fff_ffff_ffff_ffffL);
         Node defaultRouter = Objects.requireNonNull(base.nodes().get(peerId))
-                .withRouting(new NodeRouting(null, advertised, advertised));
+                .withRouting(new NodeRoutingConfig(null, advertised, advertised));
         Cluster cluster = Objects.requireNonNull(base.cluster())
                 .withMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30)));
         return with(
@@ -211,7 +211,8 @@ public final class GoldenSnapshotFixtures {
                 new Node.Enrollment(Role.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90)),
                 new Node.Status(Node.State.ACTIVE, TIME, "joined", null, null),
                 new Node.KeyState(new NodePublicKeys(key(9), key(9)), null, null),
-                new Node.Connectivity(NodeEndpoints.NONE, null, new NodeRouting(null, site, site, site, NODE, null)));
+                new Node.Connectivity(
+                        NodeEndpoints.NONE, null, new NodeRoutingConfig(null, site, site, site, NODE, null)));
         return with(
                 Objects.requireNonNull(base.cluster()).withGateways(GoldenFileFixtures.GATEWAYS),
                 base.keyring().secrets(),
@@ -299,13 +300,13 @@ public final class GoldenSnapshotFixtures {
                 .plus(
                         new IdempotencyTable.RequestKey(Actor.Kind.TOKEN, TOKEN.text(), new RequestId("join:1")),
                         Bytes.parseHex("f1".repeat(32)),
-                        new Outcome.Accepted(new Revision(41), List.of(new Event.NodeJoined(NODE))),
+                        new CommandOutcome.Accepted(new Revision(41), List.of(new Event.NodeJoined(NODE))),
                         TIME)
                 .plus(
                         new IdempotencyTable.RequestKey(
                                 Actor.Kind.OPERATOR, OPERATOR.id().text(), new RequestId("r-2")),
                         Bytes.parseHex("f2".repeat(32)),
-                        new Outcome.Rejected(
+                        new CommandOutcome.Rejected(
                                 new Revision(42),
                                 new CommandRejection(CommandRejection.Reason.NODE_UNKNOWN, "no node")),
                         LATER);
@@ -315,7 +316,7 @@ public final class GoldenSnapshotFixtures {
     private static AuditLogHashChain audit(@Nullable String manager) {
         return AuditLogHashChain.empty()
                 .append(
-                        Limits.MAX_AUDIT_ENTRIES,
+                        ClusterLimits.MAX_AUDIT_ENTRIES,
                         new AuditEntry(
                                 0,
                                 new Revision(41),
@@ -329,7 +330,7 @@ public final class GoldenSnapshotFixtures {
                                 manager,
                                 AuditLogHashChain.INITIAL_HASH))
                 .append(
-                        Limits.MAX_AUDIT_ENTRIES,
+                        ClusterLimits.MAX_AUDIT_ENTRIES,
                         new AuditEntry(
                                 0,
                                 new Revision(42),

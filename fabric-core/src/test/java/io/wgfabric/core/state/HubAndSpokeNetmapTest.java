@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
@@ -67,7 +67,7 @@ class HubAndSpokeNetmapTest {
         machine.commit(new Command.SetMeshPolicy(new MeshSettings(topology, null)));
     }
 
-    private FabricView view() {
+    private FabricStateView view() {
         return new ReplicatedStateView(machine.state);
     }
 

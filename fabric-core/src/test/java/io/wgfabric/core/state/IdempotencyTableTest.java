@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
@@ -35,7 +35,7 @@ class IdempotencyTableTest {
     private static IdempotencyTable addOutcomes(IdempotencyTable table, int from, int to, Instant time) {
         IdempotencyTable result = table;
         for (int i = from; i < to; i++) {
-            Outcome outcome = new Outcome.Accepted(new Revision(i + 1), List.of());
+            CommandOutcome outcome = new CommandOutcome.Accepted(new Revision(i + 1), List.of());
             result = result.plus(key(i), FINGERPRINT, outcome, time);
         }
         return result;
@@ -43,21 +43,21 @@ class IdempotencyTableTest {
 
     @Test
     void evictsOutcomesOnlyAfterRetentionPeriod() {
-        int count = Limits.MIN_RETAINED_OUTCOMES + 5_000;
+        int count = ClusterLimits.MIN_RETAINED_OUTCOMES + 5_000;
         IdempotencyTable table = addOutcomes(IdempotencyTable.empty(), 0, count, START);
         assertEquals(count, table.order().size());
         assertNotNull(table.find(key(0)));
 
-        Instant justBeforeExpiry = START.plus(Limits.OUTCOME_RETENTION).minusMillis(1);
+        Instant justBeforeExpiry = START.plus(ClusterLimits.OUTCOME_RETENTION).minusMillis(1);
         assertNotNull(addOutcomes(table, count, count + 1, justBeforeExpiry).find(key(0)));
 
-        Instant later = START.plus(Limits.OUTCOME_RETENTION);
+        Instant later = START.plus(ClusterLimits.OUTCOME_RETENTION);
         IdempotencyTable shrinking = addOutcomes(table, count, count + 1, later);
         assertNull(shrinking.find(key(0)));
         assertNull(shrinking.find(key(1)), "each insert must evict two expired outcomes");
         assertNotNull(shrinking.find(key(2)));
         IdempotencyTable shrunk = addOutcomes(table, count, count + 6_000, later);
-        assertEquals(Limits.MIN_RETAINED_OUTCOMES, shrunk.order().size());
+        assertEquals(ClusterLimits.MIN_RETAINED_OUTCOMES, shrunk.order().size());
         assertEquals(shrunk.order().size(), shrunk.outcomes().size());
     }
 
@@ -65,8 +65,8 @@ class IdempotencyTableTest {
     void retainsMinimumNumberOfOutcomes() {
         IdempotencyTable table = addOutcomes(IdempotencyTable.empty(), 0, 1, START);
         assertNotNull(table.find(key(0)));
-        Instant muchLater = START.plus(Limits.OUTCOME_RETENTION.multipliedBy(99));
-        IdempotencyTable later = addOutcomes(table, 1, Limits.MIN_RETAINED_OUTCOMES, muchLater);
+        Instant muchLater = START.plus(ClusterLimits.OUTCOME_RETENTION.multipliedBy(99));
+        IdempotencyTable later = addOutcomes(table, 1, ClusterLimits.MIN_RETAINED_OUTCOMES, muchLater);
         assertNotNull(later.find(key(0)));
     }
 
@@ -75,12 +75,12 @@ class IdempotencyTableTest {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
         CommandEnvelope first = new CommandEnvelope(
                 START, TestStateMachine.SYSTEM, new RequestId("first"), machine.createToken(1, Role.PEER, 1));
-        Outcome firstOutcome = machine.apply(first);
+        CommandOutcome firstOutcome = machine.apply(first);
         int firstIndex = 1_000;
-        IdempotencyTable full =
-                addOutcomes(machine.state.requests(), firstIndex, firstIndex + Limits.MAX_RETAINED_OUTCOMES - 2, START);
+        IdempotencyTable full = addOutcomes(
+                machine.state.requests(), firstIndex, firstIndex + ClusterLimits.MAX_RETAINED_OUTCOMES - 2, START);
         FabricState before = ClusterStateFixtures.with(machine.state, full);
-        assertEquals(Limits.MAX_RETAINED_OUTCOMES, full.order().size());
+        assertEquals(ClusterLimits.MAX_RETAINED_OUTCOMES, full.order().size());
 
         CommandEnvelope second = new CommandEnvelope(
                 START, TestStateMachine.SYSTEM, new RequestId("second"), machine.createToken(2, Role.PEER, 1));
@@ -90,8 +90,11 @@ class IdempotencyTableTest {
         assertEquals(firstOutcome, apply(before, first).outcome());
 
         CommandEnvelope later = new CommandEnvelope(
-                START.plus(Limits.OUTCOME_RETENTION), TestStateMachine.SYSTEM, second.request(), second.command());
-        assertInstanceOf(Outcome.Accepted.class, apply(before, later).outcome());
+                START.plus(ClusterLimits.OUTCOME_RETENTION),
+                TestStateMachine.SYSTEM,
+                second.request(),
+                second.command());
+        assertInstanceOf(CommandOutcome.Accepted.class, apply(before, later).outcome());
     }
 
     private static FabricStateMachine.ApplyResult apply(FabricState state, CommandEnvelope envelope) {

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -36,15 +36,15 @@ class KeyRotationHandlerTest {
         return rotation == null ? null : rotation.phase();
     }
 
-    private Outcome rotate(long node) {
+    private CommandOutcome rotate(long node) {
         return machine.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(node)));
     }
 
-    private Outcome publish(long node, InterfaceSlot slot, long keySeed) {
+    private CommandOutcome publish(long node, InterfaceSlot slot, long keySeed) {
         return machine.apply(peerActor(node), new InternalCommand.PublishKey(NodeId.of(node), slot, key(keySeed)));
     }
 
-    private Outcome advance(long node, Phase from, boolean abort) {
+    private CommandOutcome advance(long node, Phase from, boolean abort) {
         return machine.apply(SYSTEM, new InternalCommand.AdvanceRotation(NodeId.of(node), from, abort));
     }
 
@@ -138,7 +138,7 @@ class KeyRotationHandlerTest {
     @Test
     void nodeCannotPublishKeyForAnotherNode() {
         rotate(1).orThrow();
-        Outcome outcome =
+        CommandOutcome outcome =
                 machine.apply(peerActor(2), new InternalCommand.PublishKey(NodeId.of(1), InterfaceSlot.SPARE, key(11)));
         assertEquals(Reason.NOT_ALLOWED, reasonOf(outcome));
     }

@@ -10,7 +10,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
@@ -61,6 +61,10 @@ class LegacyMessageTemplatesTest {
         assertEquals(
                 "ce1c13f35ec884f08efb82195d37125b2b8d9185fa2d68310c5f33db84432a6d",
                 Bytes.sha256(legacyText.getBytes(ISO_8859_1)).toString());
+        String currentText = String.join("\n", LegacyMessageTemplates.TEMPLATES.keySet());
+        assertEquals(
+                "8998a44121b5983ca65850704a9d0f355315a77eb277fb47f9f01598b9c731cb",
+                Bytes.sha256(currentText.getBytes(ISO_8859_1)).toString());
     }
 
     @Test
@@ -92,7 +96,7 @@ class LegacyMessageTemplatesTest {
         machine.join(machine.token(1, Role.PEER, 0), 1).orThrow();
         Command approval = new Command.ApproveNode(NodeId.of(1));
         machine.raiseLevel(FeatureLevels.REVISED_MESSAGES - 1);
-        Outcome before = machine.apply(SYSTEM, new RequestId("before"), approval);
+        CommandOutcome before = machine.apply(SYSTEM, new RequestId("before"), approval);
         machine.raiseLevel(FeatureLevels.REVISED_MESSAGES);
 
         assertEquals("node node1 does not wait for approval", messageOf(before));

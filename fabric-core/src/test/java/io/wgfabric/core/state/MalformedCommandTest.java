@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -157,8 +157,8 @@ class MalformedCommandTest {
         RequestId id = new RequestId("rotation:" + NodeId.of(1) + ":MOVE_OUT:57");
         Actor peer = peerActor(1);
         machine.apply(peer, id, new Command.RotateNodeKey(NodeId.of(1))).orThrow();
-        Outcome outcome = machine.apply(SYSTEM, id, new Command.RevokeToken(token, false));
-        assertInstanceOf(Outcome.Accepted.class, outcome);
+        CommandOutcome outcome = machine.apply(SYSTEM, id, new Command.RevokeToken(token, false));
+        assertInstanceOf(CommandOutcome.Accepted.class, outcome);
         assertEquals(1, machine.state.nodes().size());
     }
 }

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -27,7 +27,7 @@ class NodeApprovalTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
     private final TokenId token = TokenId.of(1);
 
-    private Outcome createApprovalToken(Role role) {
+    private CommandOutcome createApprovalToken(Role role) {
         return machine.apply(
                 SYSTEM,
                 new InternalCommand.CreateToken(

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Outcome;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -36,7 +36,7 @@ class NodeQuarantineHandlerTest {
         return token;
     }
 
-    private Outcome endQuarantine(Instant until) {
+    private CommandOutcome endQuarantine(Instant until) {
         return machine.apply(SYSTEM, new InternalCommand.EndQuarantine(NODE, until));
     }
 
@@ -94,8 +94,9 @@ class NodeQuarantineHandlerTest {
     @Test
     void rejectsOutOfRangeDuration() {
         joinPeersAtLatestLevel(1);
-        for (Duration period :
-                new Duration[] {Duration.ZERO, Duration.ofSeconds(-1), Limits.MAX_QUARANTINE_DURATION.plusMillis(1)}) {
+        for (Duration period : new Duration[] {
+            Duration.ZERO, Duration.ofSeconds(-1), ClusterLimits.MAX_QUARANTINE_DURATION.plusMillis(1)
+        }) {
             machine.assertRejects(Reason.INVALID, SYSTEM, new Command.QuarantineNode(NODE, "suspicious", period));
         }
     }

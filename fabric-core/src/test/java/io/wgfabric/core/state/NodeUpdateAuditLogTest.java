@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
@@ -32,15 +32,15 @@ class NodeUpdateAuditLogTest {
         machine.join(machine.token(4, Role.PEER, 1), 5).orThrow();
         List<AuditEntry> adminEntries = List.copyOf(machine.state.auditEntries());
 
-        for (int i = 0; i < Limits.MAX_ROUTINE_AUDIT_ENTRIES + 10; i++) {
+        for (int i = 0; i < ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES + 10; i++) {
             changeEndpoint(i);
         }
 
         assertEquals(adminEntries, List.copyOf(machine.state.auditEntries()));
         assertEquals("join-node", adminEntries.get(adminEntries.size() - 1).action());
         AuditLogHashChain routine = machine.state.routineAudit();
-        assertEquals(Limits.MAX_ROUTINE_AUDIT_ENTRIES, routine.entries().size());
-        assertEquals(Limits.MAX_ROUTINE_AUDIT_ENTRIES + 10, routine.count());
+        assertEquals(ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES, routine.entries().size());
+        assertEquals(ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES + 10, routine.count());
         assertTrue(routine.isIntact());
     }
 

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Role;
@@ -150,7 +150,7 @@ class OperatorCredentialHandlerTest {
 
     @Test
     void enforcesOperatorLimit() {
-        for (int i = 2; i <= Limits.MAX_OPERATORS; i++) {
+        for (int i = 2; i <= ClusterLimits.MAX_OPERATORS; i++) {
             machine.commit(operator(1), create(i, "o" + i, AccessLevel.VIEWER));
         }
 

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.Command.RotateNodeKey;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
@@ -51,11 +51,11 @@ class PresharedKeyHandlerTest {
         machine.join(token, 1).orThrow();
     }
 
-    private Outcome enable(int generation) {
+    private CommandOutcome enable(int generation) {
         return machine.apply(SYSTEM, new SetPresharedKeys(generation, 1, SECRET));
     }
 
-    private Outcome disable(int generation) {
+    private CommandOutcome disable(int generation) {
         return machine.apply(SYSTEM, new SetPresharedKeys(generation, 0, null));
     }
 

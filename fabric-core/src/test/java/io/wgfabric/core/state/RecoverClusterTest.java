@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Outcome;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
@@ -70,7 +70,7 @@ class RecoverClusterTest {
         assertEquals(3, machine.state.nodes().size());
         var conflict = machine.state.addresses().checkAvailable(releasedAddress, null, TokenId.of(77), machine.now);
         assertTrue(String.valueOf(conflict)
-                .contains("cannot be reused until " + machine.now.plus(Limits.ADDRESS_COOL_DOWN)));
+                .contains("cannot be reused until " + machine.now.plus(ClusterLimits.ADDRESS_COOL_DOWN)));
     }
 
     @Test
@@ -98,7 +98,7 @@ class RecoverClusterTest {
                 ? machine.state.operators().firstKey().text()
                 : NodeId.of(1).text();
 
-        Outcome outcome = machine.apply(new Actor(kind, id, ""), recover(2, 1));
+        CommandOutcome outcome = machine.apply(new Actor(kind, id, ""), recover(2, 1));
 
         assertEquals(Reason.NOT_ALLOWED, reasonOf(outcome));
         assertEquals(1, epoch());
@@ -115,7 +115,7 @@ class RecoverClusterTest {
     @Test
     void retryReturnsOriginalOutcome() {
         RequestId request = new RequestId("recover:2");
-        Outcome first = machine.apply(SYSTEM, request, recover(2, 1));
+        CommandOutcome first = machine.apply(SYSTEM, request, recover(2, 1));
 
         assertEquals(first, machine.apply(SYSTEM, request, recover(2, 1)));
         assertEquals(2, epoch());
@@ -131,7 +131,7 @@ class RecoverClusterTest {
 
     @Test
     void rejectsOverlongReason() {
-        Command command = new RecoverCluster(2, NodeId.of(1), "x".repeat(Limits.MAX_REASON_LENGTH + 1));
+        Command command = new RecoverCluster(2, NodeId.of(1), "x".repeat(ClusterLimits.MAX_REASON_LENGTH + 1));
 
         machine.assertRejects(Reason.INVALID, SYSTEM, command);
     }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.StateCodec;
@@ -41,11 +41,12 @@ class RemovedManagerTest {
     @Test
     void evictsOldestRemovedManagerAtLimit() {
         join(1, Role.MGMT);
-        for (int i = 0; i <= Limits.MAX_REMOVED_MANAGERS; i++) {
+        for (int i = 0; i <= ClusterLimits.MAX_REMOVED_MANAGERS; i++) {
             joinAndRemove(10 + i, Role.MGMT);
         }
         assertEquals(
-                Limits.MAX_REMOVED_MANAGERS, machine.state.removed().managers().size());
+                ClusterLimits.MAX_REMOVED_MANAGERS,
+                machine.state.removed().managers().size());
         assertFalse(machine.state.removed().managers().containsKey(NodeId.of(10)));
         assertTrue(machine.state.removed().managers().containsKey(NodeId.of(11)));
     }

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -54,19 +54,19 @@ class SubnetRoutingHandlerTest {
                 new InternalCommand.UpdateNode(NodeId.of(node), new NodeEndpoints(parsed, 1, 2), null));
     }
 
-    private Outcome setHub(long node, boolean hub) {
+    private CommandOutcome setHub(long node, boolean hub) {
         return machine.apply(SYSTEM, new Command.SetHub(NodeId.of(node), hub));
     }
 
-    private Outcome advertise(long node, Prefix... networks) {
+    private CommandOutcome advertise(long node, Prefix... networks) {
         return machine.apply(peerActor(node), new InternalCommand.OfferRoutes(NodeId.of(node), List.of(networks)));
     }
 
-    private Outcome approve(long node, Prefix... networks) {
+    private CommandOutcome approve(long node, Prefix... networks) {
         return machine.apply(SYSTEM, new Command.ApproveRoutes(NodeId.of(node), List.of(networks)));
     }
 
-    private Outcome setTopology(Topology topology) {
+    private CommandOutcome setTopology(Topology topology) {
         return machine.apply(SYSTEM, new Command.SetMeshPolicy(new MeshSettings(topology, null)));
     }
 

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -65,18 +65,18 @@ public final class TestStateMachine {
                 new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32])));
     }
 
-    public Outcome apply(Actor actor, Command command) {
+    public CommandOutcome apply(Actor actor, Command command) {
         requestCount++;
         return apply(actor, new RequestId("r" + requestCount), command);
     }
 
-    public Outcome apply(Actor actor, RequestId request, Command command) {
+    public CommandOutcome apply(Actor actor, RequestId request, Command command) {
         boolean usesClusterTime = state.cluster() != null && state.cluster().level() >= FeatureLevels.CLUSTER_TIME;
         return apply(new CommandEnvelope(now, actor, request, command, usesClusterTime ? now : null));
     }
 
     /** Applies a command after encoding and decoding it, as if it came from the Raft log. */
-    public Outcome apply(CommandEnvelope envelope) {
+    public CommandOutcome apply(CommandEnvelope envelope) {
         CommandEnvelope decoded = StateCodec.decodeEnvelope(StateCodec.encode(envelope));
         FabricStateMachine.ApplyResult result =
                 FabricStateMachine.apply(state, decoded, StateCodec.fingerprint(decoded));
@@ -128,15 +128,15 @@ public final class TestStateMachine {
                 TokenId.of(id), Role.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), address, false);
     }
 
-    public Outcome join(TokenId token, long node) {
+    public CommandOutcome join(TokenId token, long node) {
         return join(token, node, Role.PEER);
     }
 
-    public Outcome join(TokenId token, long node, Role role) {
+    public CommandOutcome join(TokenId token, long node, Role role) {
         return apply(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, role));
     }
 
-    public Outcome joinManager(TokenId token, long node) {
+    public CommandOutcome joinManager(TokenId token, long node) {
         ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null);
         return apply(
                 new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, Role.MGMT, services));
@@ -171,13 +171,15 @@ public final class TestStateMachine {
         return Objects.requireNonNull(state.tokens().get(id));
     }
 
-    public static Reason reasonOf(Outcome outcome) {
-        return assertInstanceOf(Outcome.Rejected.class, outcome, outcome::toString)
+    public static Reason reasonOf(CommandOutcome outcome) {
+        return assertInstanceOf(CommandOutcome.Rejected.class, outcome, outcome::toString)
                 .rejection()
                 .reason();
     }
 
-    static String messageOf(Outcome outcome) {
-        return assertInstanceOf(Outcome.Rejected.class, outcome).rejection().message();
+    static String messageOf(CommandOutcome outcome) {
+        return assertInstanceOf(CommandOutcome.Rejected.class, outcome)
+                .rejection()
+                .message();
     }
 }

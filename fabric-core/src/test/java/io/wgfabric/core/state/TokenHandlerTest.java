@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
@@ -28,7 +28,7 @@ class TokenHandlerTest {
     @Test
     void singleUseTokenAdmitsOneNode() {
         TokenId token = machine.token(1, Role.PEER, 1);
-        assertInstanceOf(Outcome.Accepted.class, machine.join(token, 1));
+        assertInstanceOf(CommandOutcome.Accepted.class, machine.join(token, 1));
         assertEquals(Reason.TOKEN_USED_UP, reasonOf(machine.join(token, 2)));
         assertEquals(1, machine.state.nodes().size());
     }
@@ -90,7 +90,7 @@ class TokenHandlerTest {
     void tokenHolderCannotJoinWithDifferentToken() {
         TokenId token = machine.token(1, Role.PEER, 1);
         machine.token(2, Role.PEER, 1);
-        Outcome outcome = machine.apply(
+        CommandOutcome outcome = machine.apply(
                 new Actor(Actor.Kind.TOKEN, TokenId.of(2).text(), ""), TestStateMachine.joinNode(token, 1, Role.PEER));
         assertEquals(Reason.NOT_ALLOWED, reasonOf(outcome));
     }
@@ -100,8 +100,8 @@ class TokenHandlerTest {
         TokenId token = machine.token(1, Role.PEER, 2);
         Actor actor = new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1");
         RequestId request = new RequestId("once");
-        Outcome first = machine.apply(actor, request, TestStateMachine.joinNode(token, 1, Role.PEER));
-        Outcome second = machine.apply(actor, request, TestStateMachine.joinNode(token, 1, Role.PEER));
+        CommandOutcome first = machine.apply(actor, request, TestStateMachine.joinNode(token, 1, Role.PEER));
+        CommandOutcome second = machine.apply(actor, request, TestStateMachine.joinNode(token, 1, Role.PEER));
         assertEquals(first, second);
         assertEquals(1, machine.token(token).used());
     }
@@ -113,7 +113,7 @@ class TokenHandlerTest {
         RequestId request = new RequestId("once");
         machine.apply(actor, request, TestStateMachine.joinNode(token, 1, Role.PEER))
                 .orThrow();
-        Outcome second = machine.apply(actor, request, TestStateMachine.joinNode(token, 2, Role.PEER));
+        CommandOutcome second = machine.apply(actor, request, TestStateMachine.joinNode(token, 2, Role.PEER));
         assertEquals(Reason.REQUEST_ID_REUSED, reasonOf(second));
     }
 
@@ -125,7 +125,7 @@ class TokenHandlerTest {
         Node first = machine.node(1);
         Command join = new InternalCommand.JoinNode(
                 token, NodeId.of(2), Role.PEER, first.name(), TestStateMachine.keys(2), first.endpoints(), null);
-        Outcome outcome = machine.apply(new Actor(Actor.Kind.TOKEN, token.text(), ""), join);
+        CommandOutcome outcome = machine.apply(new Actor(Actor.Kind.TOKEN, token.text(), ""), join);
         assertEquals(Reason.NAME_TAKEN, reasonOf(outcome));
         assertEquals(before.nodes(), machine.state.nodes());
         assertEquals(before.tokens(), machine.state.tokens());
@@ -137,7 +137,7 @@ class TokenHandlerTest {
         TokenId token = machine.token(1, Role.PEER, 5);
         machine.join(token, 1).orThrow();
         InternalCommand.JoinNode join = TestStateMachine.joinNode(token, 2, Role.PEER);
-        Outcome outcome = machine.apply(
+        CommandOutcome outcome = machine.apply(
                 new Actor(Actor.Kind.TOKEN, token.text(), ""),
                 new InternalCommand.JoinNode(
                         token, NodeId.of(2), Role.PEER, join.name(), TestStateMachine.keys(1), join.endpoints(), null));

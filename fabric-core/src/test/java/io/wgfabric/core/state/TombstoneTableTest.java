@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -46,14 +46,14 @@ class TombstoneTableTest {
 
     @Test
     void evictsOldestTombstonesAtLimit() {
-        for (int i = 1; i <= Limits.MAX_TOMBSTONES + 3; i++) {
+        for (int i = 1; i <= ClusterLimits.MAX_TOMBSTONES + 3; i++) {
             machine.now = machine.now.plusMillis(1);
             joinAndRemove(i);
         }
         List<NodeId> visibleTombstones = visibleTombstones();
-        assertEquals(Limits.MAX_TOMBSTONES, visibleTombstones.size());
+        assertEquals(ClusterLimits.MAX_TOMBSTONES, visibleTombstones.size());
         assertEquals(NodeId.of(4), visibleTombstones.get(0));
-        assertEquals(NodeId.of(Limits.MAX_TOMBSTONES + 3L), visibleTombstones.get(visibleTombstones.size() - 1));
+        assertEquals(NodeId.of(ClusterLimits.MAX_TOMBSTONES + 3L), visibleTombstones.get(visibleTombstones.size() - 1));
     }
 
     @Test
@@ -61,7 +61,7 @@ class TombstoneTableTest {
         joinAndRemove(1);
         token = machine.token(2, Role.PEER, 0);
         machine.join(token, 2).orThrow();
-        machine.now = machine.now.plus(Limits.TOMBSTONE_RETENTION).minusMillis(1);
+        machine.now = machine.now.plus(ClusterLimits.TOMBSTONE_RETENTION).minusMillis(1);
         Command update =
                 new InternalCommand.UpdateNode(NodeId.of(2), machine.node(2).endpoints(), null);
         machine.commit(update);

@@ -1,7 +1,7 @@
 package io.wgfabric.jgroups.raft;
 
 import io.wgfabric.jgroups.raft.RaftCore.Role;
-import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
+import io.wgfabric.jgroups.raft.RaftStepOutput.RejectReason;
 import java.util.Arrays;
 import java.util.SortedSet;
 

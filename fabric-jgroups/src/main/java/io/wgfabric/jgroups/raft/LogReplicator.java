@@ -2,11 +2,11 @@ package io.wgfabric.jgroups.raft;
 
 import io.wgfabric.jgroups.raft.FollowerProgress.State;
 import io.wgfabric.jgroups.raft.RaftCore.Role;
-import io.wgfabric.jgroups.raft.RaftEffects.OutboundMessage;
-import io.wgfabric.jgroups.raft.RaftEffects.SnapshotChunk;
 import io.wgfabric.jgroups.raft.RaftMessage.AppendRequest;
 import io.wgfabric.jgroups.raft.RaftMessage.AppendResponse;
 import io.wgfabric.jgroups.raft.RaftMessage.SnapshotResponse;
+import io.wgfabric.jgroups.raft.RaftStepOutput.OutboundMessage;
+import io.wgfabric.jgroups.raft.RaftStepOutput.SnapshotChunk;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;

@@ -1,7 +1,5 @@
 package io.wgfabric.jgroups.raft;
 
-import io.wgfabric.jgroups.raft.RaftEffects.OutboundMessage;
-import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
 import io.wgfabric.jgroups.raft.RaftMessage.AppendRequest;
 import io.wgfabric.jgroups.raft.RaftMessage.AppendResponse;
 import io.wgfabric.jgroups.raft.RaftMessage.ReadmitRequest;
@@ -10,6 +8,8 @@ import io.wgfabric.jgroups.raft.RaftMessage.SnapshotResponse;
 import io.wgfabric.jgroups.raft.RaftMessage.TimeoutNow;
 import io.wgfabric.jgroups.raft.RaftMessage.VoteRequest;
 import io.wgfabric.jgroups.raft.RaftMessage.VoteResponse;
+import io.wgfabric.jgroups.raft.RaftStepOutput.OutboundMessage;
+import io.wgfabric.jgroups.raft.RaftStepOutput.RejectReason;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft algorithm for one member, free of side effects. It takes events and the current time, and returns {@link
- * RaftEffects}. Not thread-safe; a single thread owns the term, vote, role and log. The caller must execute all effects
+ * RaftStepOutput}. Not thread-safe; a single thread owns the term, vote, role and log. The caller must execute all effects
  * of a step before the next step, and stop permanently if it cannot.
  *
  * <p>An exception means that a safety invariant would be violated, such as a conflict below the commit index; the
@@ -68,7 +68,7 @@ public final class RaftCore {
     SnapshotMeta snapshot;
     long snapshotSize;
     Set<String> connected = new TreeSet<>();
-    RaftEffects effects = new RaftEffects();
+    RaftStepOutput effects = new RaftStepOutput();
 
     /** The last index known to be on the local disk. */
     long persistedIndex;
@@ -115,9 +115,9 @@ public final class RaftCore {
     }
 
     /** Processes the events in order, then runs the timers up to the given monotonic time. */
-    public RaftEffects step(long nowMillis, List<RaftEvent> events) {
+    public RaftStepOutput step(long nowMillis, List<RaftEvent> events) {
         advanceClock(nowMillis);
-        effects = new RaftEffects();
+        effects = new RaftStepOutput();
         elections.beginStep();
         for (RaftEvent event : events) {
             dispatch(event);
@@ -239,7 +239,7 @@ public final class RaftCore {
         }
         probation.endStep();
         if (term != writtenTerm || !Objects.equals(vote, writtenVote) || probation.isActive() != writtenProbation) {
-            effects.hardState(new RaftEffects.HardState(term, vote, probation.isActive()));
+            effects.hardState(new RaftStepOutput.HardState(term, vote, probation.isActive()));
             writtenTerm = term;
             writtenVote = vote;
             // The terms led before the disk loss are unknown, but none is later than the current term.
@@ -325,7 +325,7 @@ public final class RaftCore {
         deliveredIndex = meta.index();
         snapshot = meta;
         snapshotSize = data.length;
-        effects.install(new RaftEffects.SnapshotInstall(meta, data, keepsLog));
+        effects.install(new RaftStepOutput.SnapshotInstall(meta, data, keepsLog));
     }
 
     private void onSnapshotTaken(RaftEvent.SnapshotTaken taken) {
@@ -348,11 +348,11 @@ public final class RaftCore {
     }
 
     void rejectProposal(RaftEvent.Proposal proposal, RejectReason reason) {
-        effects.rejectedProposals().add(new RaftEffects.RejectedProposal(proposal, reason));
+        effects.rejectedProposals().add(new RaftStepOutput.RejectedProposal(proposal, reason));
     }
 
     void completeQuery(Object token, @Nullable RejectReason rejectReason, long index) {
-        effects.queryResults().add(new RaftEffects.QueryResult(token, rejectReason, index));
+        effects.queryResults().add(new RaftStepOutput.QueryResult(token, rejectReason, index));
     }
 
     public VoterConfiguration configuration() {

@@ -26,7 +26,7 @@ final class JGroupsStack {
             throws Exception {
         JChannel channel = new JChannel(
                 transport,
-                new ConnectedMemberDiscovery(self, connected),
+                new JGroupsMemberDiscovery(self, connected),
                 new MERGE3().setMinInterval(1000).setMaxInterval(4000),
                 new FD_ALL3().setTimeout(6000).setInterval(1500),
                 new VERIFY_SUSPECT2().setTimeout(1000),

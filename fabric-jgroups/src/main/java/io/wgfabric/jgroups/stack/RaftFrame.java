@@ -1,8 +1,8 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
 import io.wgfabric.jgroups.raft.RaftMessage;
 import io.wgfabric.jgroups.raft.RaftMessageCodec;
+import io.wgfabric.jgroups.raft.RaftStepOutput.RejectReason;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ public sealed interface RaftFrame {
     record ProposalRejection(long term, long requestId) implements RaftFrame {}
 
     /** A request to the Raft leader. {@code kind} selects a linearizable read or a membership change. */
-    record QueryRequest(long requestId, PendingLeaderRequest.Kind kind, String member) implements RaftFrame {}
+    record QueryRequest(long requestId, PendingRaftQuery.Kind kind, String member) implements RaftFrame {}
 
     /**
      * The leader's response to a {@link QueryRequest}. It has either the log index to wait for or a rejection reason.
@@ -92,8 +92,8 @@ public sealed interface RaftFrame {
         return remaining;
     }
 
-    private static PendingLeaderRequest.Kind queryKindOf(long code) {
-        for (PendingLeaderRequest.Kind kind : PendingLeaderRequest.Kind.values()) {
+    private static PendingRaftQuery.Kind queryKindOf(long code) {
+        for (PendingRaftQuery.Kind kind : PendingRaftQuery.Kind.values()) {
             if (kind.code() == code) {
                 return kind;
             }

@@ -1,8 +1,8 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftMessage;
+import io.wgfabric.jgroups.raft.RaftStepOutput;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.wal.SnapshotStore;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
@@ -37,36 +37,36 @@ public final class RaftIoExecutor {
 
         void onCommitted(List<RaftEntry> entries);
 
-        void onProposalRejected(RaftEffects.RejectedProposal rejected);
+        void onProposalRejected(RaftStepOutput.RejectedProposal rejected);
 
-        void onQueryResult(RaftEffects.QueryResult result);
+        void onQueryResult(RaftStepOutput.QueryResult result);
     }
 
     /**
      * Performs the I/O that the Raft core requested, in order. Returns the last log index written, or 0 if none was.
      */
-    public long execute(RaftEffects effects, long commitIndex) throws IOException {
-        RaftEffects.SnapshotInstall install = effects.install();
+    public long execute(RaftStepOutput effects, long commitIndex) throws IOException {
+        RaftStepOutput.SnapshotInstall install = effects.install();
         if (install != null) {
             wal.install(install.meta(), install.data());
             callbacks.install(install.meta(), install.data());
         }
-        RaftEffects.HardState state = effects.hardState();
+        RaftStepOutput.HardState state = effects.hardState();
         if (state != null) {
             wal.saveHardState(state);
         }
-        for (RaftEffects.OutboundMessage outbound : effects.earlyMessages()) {
+        for (RaftStepOutput.OutboundMessage outbound : effects.earlyMessages()) {
             callbacks.send(outbound.to(), outbound.message());
         }
         List<RaftEntry> entries = effects.entries();
         if (!entries.isEmpty()) {
             wal.append(entries, commitIndex);
         }
-        for (RaftEffects.OutboundMessage outbound : effects.messages()) {
+        for (RaftStepOutput.OutboundMessage outbound : effects.messages()) {
             callbacks.send(outbound.to(), outbound.message());
         }
         wal.snapshots().pin(effects.pinnedSnapshot());
-        for (RaftEffects.SnapshotChunk chunk : effects.chunks()) {
+        for (RaftStepOutput.SnapshotChunk chunk : effects.chunks()) {
             send(chunk);
         }
         callbacks.onStateChanged();
@@ -78,7 +78,7 @@ public final class RaftIoExecutor {
         return entries.isEmpty() ? 0 : entries.get(entries.size() - 1).index();
     }
 
-    private void send(RaftEffects.SnapshotChunk chunk) throws IOException {
+    private void send(RaftStepOutput.SnapshotChunk chunk) throws IOException {
         byte[] data = wal.snapshots().readChunk(chunk.meta(), chunk.offset(), chunkBytes);
         SnapshotStore.StoredSnapshot stored = wal.snapshots().find(chunk.meta());
         if (data != null && stored != null) {

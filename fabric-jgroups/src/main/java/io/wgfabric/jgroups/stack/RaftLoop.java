@@ -2,10 +2,10 @@ package io.wgfabric.jgroups.stack;
 
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.jgroups.raft.RaftCore;
-import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.RaftMessage;
+import io.wgfabric.jgroups.raft.RaftStepOutput;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
@@ -136,7 +136,7 @@ final class RaftLoop implements Runnable, RaftIoExecutor.Callbacks {
 
     /** Replays the entries known to be committed. Must be called before the Raft thread starts. */
     void replay() throws IOException {
-        RaftEffects effects = core.step(now(), List.of());
+        RaftStepOutput effects = core.step(now(), List.of());
         applier.apply(List.copyOf(effects.committed()));
         effects.committed().clear();
         long writtenIndex = execute(effects);
@@ -149,7 +149,7 @@ final class RaftLoop implements Runnable, RaftIoExecutor.Callbacks {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
-    private long execute(RaftEffects effects) throws IOException {
+    private long execute(RaftStepOutput effects) throws IOException {
         return runner.execute(effects, core.commitIndex());
     }
 
@@ -169,12 +169,12 @@ final class RaftLoop implements Runnable, RaftIoExecutor.Callbacks {
     }
 
     @Override
-    public void onProposalRejected(RaftEffects.RejectedProposal rejected) {
+    public void onProposalRejected(RaftStepOutput.RejectedProposal rejected) {
         proposals.onRejected(rejected);
     }
 
     @Override
-    public void onQueryResult(RaftEffects.QueryResult result) {
+    public void onQueryResult(RaftStepOutput.QueryResult result) {
         proposals.onQueryResult(result);
     }
 

@@ -50,7 +50,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
     private final RaftProposalTracker proposals;
     private final FrameDispatcher dispatcher;
     private final ClusterBootstrapper bootstrapper;
-    private final ConnectedMembersNotifier connectivity;
+    private final RaftConnectivityReporter connectivity;
 
     private volatile @Nullable ReplicatedStateMachine replica;
     private volatile @Nullable JChannel channel;
@@ -96,7 +96,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
                 () -> NoLeaderErrorFormatter.of(status()));
         this.dispatcher = new FrameDispatcher(transport, authorizer, mailbox, proposals, executors, () -> replica);
         this.bootstrapper = new ClusterBootstrapper(self, connections, storage, engine::executeDiskTask);
-        this.connectivity = new ConnectedMembersNotifier(mailbox, connections);
+        this.connectivity = new RaftConnectivityReporter(mailbox, connections);
         executors.addListener(raft::publishRoleChange);
     }
 
@@ -219,15 +219,15 @@ public final class RaftNode implements RaftConnectionManager.Listener {
     }
 
     public CompletableFuture<Void> barrier(Duration timeout) {
-        return withTimer(proposals.query(PendingLeaderRequest.Kind.READ, "", timeout));
+        return withTimer(proposals.query(PendingRaftQuery.Kind.READ, "", timeout));
     }
 
     public CompletableFuture<Void> addVoter(String id, Duration timeout) {
-        return withTimer(proposals.query(PendingLeaderRequest.Kind.ADD_VOTER, id, timeout));
+        return withTimer(proposals.query(PendingRaftQuery.Kind.ADD_VOTER, id, timeout));
     }
 
     public CompletableFuture<Void> removeVoter(String id, Duration timeout) {
-        return withTimer(proposals.query(PendingLeaderRequest.Kind.REMOVE_VOTER, id, timeout));
+        return withTimer(proposals.query(PendingRaftQuery.Kind.REMOVE_VOTER, id, timeout));
     }
 
     public CompletableFuture<Void> snapshot() {

@@ -2,9 +2,9 @@ package io.wgfabric.jgroups.stack;
 
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
-import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
+import io.wgfabric.jgroups.raft.RaftStepOutput;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import java.time.Duration;
 import java.util.Map;
@@ -84,7 +84,7 @@ public final class RaftProposalTracker {
     private final AtomicLong requestIds;
     private final Map<Long, PendingProposal> pending = new ConcurrentHashMap<>();
     private final AtomicLong pendingBytes = new AtomicLong();
-    private final RequestToLeaderTracker queries;
+    private final PendingRaftQueries queries;
     private final ProposalDeduplicator deduplicator = new ProposalDeduplicator();
     private volatile Leadership leadership = new Leadership(0, null);
     /**
@@ -119,7 +119,7 @@ public final class RaftProposalTracker {
         this.nanoClock = nanoClock;
         this.noLeaderMessage = noLeaderMessage;
         this.queries =
-                new RequestToLeaderTracker(self, initialId, maxPending, network, mailbox, callbackExecutor, nanoClock);
+                new PendingRaftQueries(self, initialId, maxPending, network, mailbox, callbackExecutor, nanoClock);
     }
 
     public CompletableFuture<byte[]> append(byte[] command, Duration timeout) {
@@ -195,14 +195,14 @@ public final class RaftProposalTracker {
         return attemptId >>> ATTEMPT_BITS;
     }
 
-    public CompletableFuture<Void> query(PendingLeaderRequest.Kind kind, String member, Duration timeout) {
+    public CompletableFuture<Void> query(PendingRaftQuery.Kind kind, String member, Duration timeout) {
         if (stopCause != null) {
             return CompletableFuture.failedFuture(stoppedException(Outcome.NOT_APPLIED));
         }
         if (isQuorumLost()) {
             return CompletableFuture.failedFuture(ReplicatedLogException.noQuorum(noLeaderMessage.get()));
         }
-        PendingLeaderRequest query;
+        PendingRaftQuery query;
         try {
             query = queries.submit(kind, member, timeout);
         } catch (ReplicatedLogException e) {
@@ -238,7 +238,7 @@ public final class RaftProposalTracker {
         }
     }
 
-    public void onRejected(RaftEffects.RejectedProposal rejected) {
+    public void onRejected(RaftStepOutput.RejectedProposal rejected) {
         RaftEvent.Proposal event = rejected.proposal();
         if (event.from().equals(self)) {
             onRejected(event.term(), event.requestId());
@@ -263,7 +263,7 @@ public final class RaftProposalTracker {
         }
     }
 
-    public void onQueryResult(RaftEffects.QueryResult result) {
+    public void onQueryResult(RaftStepOutput.QueryResult result) {
         queries.onResult(result);
     }
 

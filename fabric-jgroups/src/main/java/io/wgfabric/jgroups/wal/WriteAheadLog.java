@@ -2,8 +2,8 @@ package io.wgfabric.jgroups.wal;
 
 import io.wgfabric.core.log.RaftLogMetricsListener;
 import io.wgfabric.jgroups.raft.PersistentRaftState;
-import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.raft.RaftStepOutput;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.io.Closeable;
@@ -169,7 +169,7 @@ public final class WriteAheadLog implements Closeable {
         install(new SnapshotMeta(1, 1, VoterConfiguration.of(List.of(self))), state);
     }
 
-    public void saveHardState(RaftEffects.HardState state) throws IOException {
+    public void saveHardState(RaftStepOutput.HardState state) throws IOException {
         hardState.write(state.term(), state.vote(), state.probation());
     }
 

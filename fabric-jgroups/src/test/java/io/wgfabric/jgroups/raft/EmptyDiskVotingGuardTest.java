@@ -28,29 +28,29 @@ class EmptyDiskVotingGuardTest {
     private final RaftCore core = new RaftCore("a", SETTINGS, bound -> 6, PersistentRaftState.empty());
     private long now;
 
-    private RaftEffects receive(String from, RaftMessage message) {
+    private RaftStepOutput receive(String from, RaftMessage message) {
         return core.step(now, List.of(new RaftEvent.MessageReceived(from, message)));
     }
 
-    private static List<RaftMessage> messagesTo(String member, RaftEffects effects) {
+    private static List<RaftMessage> messagesTo(String member, RaftStepOutput effects) {
         return effects.messages().stream()
                 .filter(send -> send.to().equals(member))
-                .map(RaftEffects.OutboundMessage::message)
+                .map(RaftStepOutput.OutboundMessage::message)
                 .toList();
     }
 
     /**
      * Replicates the leader's log to the member under test. The leader is "b", in term 2. Entry 3 is not committed yet.
      */
-    private RaftEffects catchUp() {
+    private RaftStepOutput catchUp() {
         return receive("b", new AppendRequest(2, 5, 0, 0, 2, List.of(INITIAL_CONFIGURATION, NOOP, COMMAND)));
     }
 
     @Test
     void acknowledgesOnlyCommittedEntriesAndRequestsReadmission() {
-        RaftEffects effects = catchUp();
+        RaftStepOutput effects = catchUp();
         assertEquals(List.of(new ReadmitRequest(2, 7), new AppendResponse(2, 0, true, 2, 0)), messagesTo("b", effects));
-        assertEquals(new RaftEffects.HardState(2, null, true), effects.hardState());
+        assertEquals(new RaftStepOutput.HardState(2, null, true), effects.hardState());
     }
 
     @Test
@@ -60,13 +60,13 @@ class EmptyDiskVotingGuardTest {
         now += 10 * SETTINGS.electionMillis();
         assertTrue(core.step(now, List.of()).messages().isEmpty());
         // c's log is as up to date as this member's, but may lack entries that the previous incarnation helped commit.
-        RaftEffects vote = receive("c", new VoteRequest(3, false, false, 3, 2));
+        RaftStepOutput vote = receive("c", new VoteRequest(3, false, false, 3, 2));
         assertEquals(List.of(new VoteResponse(3, false, false)), messagesTo("c", vote));
         RaftEntry tokenEntry = new RaftEntry(4, 4, RaftEntry.Kind.NOOP, 7, 0, new byte[0]);
-        RaftEffects effects = receive("b", new AppendRequest(4, 0, 3, 2, 4, List.of(tokenEntry)));
+        RaftStepOutput effects = receive("b", new AppendRequest(4, 0, 3, 2, 4, List.of(tokenEntry)));
         assertNull(hardStateAfterProbation(effects), "probation must not end before the token entry is persisted");
         effects = core.step(now, List.of(new RaftEvent.LogPersisted(4)));
-        assertEquals(new RaftEffects.HardState(4, null, false), effects.hardState());
+        assertEquals(new RaftStepOutput.HardState(4, null, false), effects.hardState());
         now += 10 * SETTINGS.electionMillis();
         core.step(now, List.of());
         assertSame(Role.PRE_CANDIDATE, core.role());
@@ -109,8 +109,8 @@ class EmptyDiskVotingGuardTest {
         assertTrue(cluster.getAndResetLongestOutage() < 500, "the three connected voters must keep committing");
     }
 
-    private static RaftEffects.@Nullable HardState hardStateAfterProbation(RaftEffects effects) {
-        RaftEffects.HardState state = effects.hardState();
+    private static RaftStepOutput.@Nullable HardState hardStateAfterProbation(RaftStepOutput effects) {
+        RaftStepOutput.HardState state = effects.hardState();
         return state == null || state.probation() ? null : state;
     }
 
@@ -125,8 +125,8 @@ class EmptyDiskVotingGuardTest {
     @Test
     void newMemberLeavesProbationBeforePromotion() {
         RaftEntry initialConfiguration = RaftEntry.configuration(1, 1, VoterConfiguration.of(List.of("b")));
-        RaftEffects effects = receive("b", new AppendRequest(2, 5, 0, 0, 2, List.of(initialConfiguration, NOOP)));
-        assertEquals(new RaftEffects.HardState(2, null, false), effects.hardState());
+        RaftStepOutput effects = receive("b", new AppendRequest(2, 5, 0, 0, 2, List.of(initialConfiguration, NOOP)));
+        assertEquals(new RaftStepOutput.HardState(2, null, false), effects.hardState());
         RaftEntry added = RaftEntry.configuration(3, 2, VoterConfiguration.of(List.of("a", "b")));
         effects = receive("b", new AppendRequest(2, 6, 2, 2, 2, List.of(added)));
         AppendResponse acknowledgment = new AppendResponse(2, 6, true, 3, 0);

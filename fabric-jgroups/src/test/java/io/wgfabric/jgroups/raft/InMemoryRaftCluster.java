@@ -189,7 +189,7 @@ final class InMemoryRaftCluster {
     }
 
     private void step(String id, RaftCore core, List<RaftEvent> events) {
-        RaftEffects effects = core.step(now, events);
+        RaftStepOutput effects = core.step(now, events);
         send(id, effects);
         processSnapshots(id, effects);
         if (!effects.entries().isEmpty()) {
@@ -206,10 +206,10 @@ final class InMemoryRaftCluster {
         }
     }
 
-    private void send(String from, RaftEffects effects) {
-        List<RaftEffects.OutboundMessage> outbound = new ArrayList<>(effects.earlyMessages());
+    private void send(String from, RaftStepOutput effects) {
+        List<RaftStepOutput.OutboundMessage> outbound = new ArrayList<>(effects.earlyMessages());
         outbound.addAll(effects.messages());
-        for (RaftEffects.OutboundMessage send : outbound) {
+        for (RaftStepOutput.OutboundMessage send : outbound) {
             SimulatedNode to = nodes.get(send.to());
             if (to != null && !cuts.contains(from + send.to())) {
                 to.inbox.add(new InFlightMessage(now + delay, sentCount++, from, send.message()));
@@ -221,13 +221,13 @@ final class InMemoryRaftCluster {
      * Simulates a member's snapshot handling. It sends chunks and takes snapshots, like {@code SnapshotStore} and
      * {@code LogApplier}.
      */
-    private void processSnapshots(String from, RaftEffects effects) {
+    private void processSnapshots(String from, RaftStepOutput effects) {
         SimulatedNode node = node(from);
         node.pinnedSnapshot =
                 effects.pinnedSnapshot() == null || effects.pinnedSnapshot().equals(node.latestSnapshot)
                         ? effects.pinnedSnapshot()
                         : node.pinnedSnapshot;
-        for (RaftEffects.SnapshotChunk chunk : effects.chunks()) {
+        for (RaftStepOutput.SnapshotChunk chunk : effects.chunks()) {
             SimulatedNode to = nodes.get(chunk.to());
             if (to != null
                     && (chunk.meta().equals(node.latestSnapshot) || chunk.meta().equals(node.pinnedSnapshot))) {

@@ -9,13 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.jgroups.raft.RaftCore.Role;
-import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
 import io.wgfabric.jgroups.raft.RaftMessage.AppendRequest;
 import io.wgfabric.jgroups.raft.RaftMessage.AppendResponse;
 import io.wgfabric.jgroups.raft.RaftMessage.SnapshotRequest;
 import io.wgfabric.jgroups.raft.RaftMessage.TimeoutNow;
 import io.wgfabric.jgroups.raft.RaftMessage.VoteRequest;
 import io.wgfabric.jgroups.raft.RaftMessage.VoteResponse;
+import io.wgfabric.jgroups.raft.RaftStepOutput.RejectReason;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -47,22 +47,22 @@ class RaftCoreTest {
         return new RaftEntry(index, term, RaftEntry.Kind.COMMAND, 1, index, new byte[] {1});
     }
 
-    private RaftEffects step(RaftCore core, RaftEvent... events) {
+    private RaftStepOutput step(RaftCore core, RaftEvent... events) {
         return core.step(now, List.of(events));
     }
 
-    private RaftEffects receive(RaftCore core, String from, RaftMessage message) {
+    private RaftStepOutput receive(RaftCore core, String from, RaftMessage message) {
         return step(core, new RaftEvent.MessageReceived(from, message));
     }
 
-    private static List<RaftMessage> messagesTo(String member, RaftEffects effects) {
+    private static List<RaftMessage> messagesTo(String member, RaftStepOutput effects) {
         return Stream.concat(effects.earlyMessages().stream(), effects.messages().stream())
                 .filter(send -> send.to().equals(member))
-                .map(RaftEffects.OutboundMessage::message)
+                .map(RaftStepOutput.OutboundMessage::message)
                 .toList();
     }
 
-    private static RaftMessage onlyMessageTo(String member, RaftEffects effects) {
+    private static RaftMessage onlyMessageTo(String member, RaftStepOutput effects) {
         List<RaftMessage> messages = messagesTo(member, effects);
         assertEquals(1, messages.size(), messages.toString());
         return messages.get(0);
@@ -73,7 +73,7 @@ class RaftCoreTest {
     }
 
     /** Advances a newly created Raft core by the given number of election timeouts. */
-    private RaftEffects waitTimeouts(RaftCore core, int timeouts) {
+    private RaftStepOutput waitTimeouts(RaftCore core, int timeouts) {
         step(core);
         now += timeouts * SETTINGS.electionMillis();
         return step(core);
@@ -104,8 +104,8 @@ class RaftCoreTest {
     @Test
     void persistsVoteBeforeRespondingAndVotesOncePerTerm() {
         RaftCore core = core(state(1, null, initialConfiguration(ABC)));
-        RaftEffects effects = receive(core, "b", new VoteRequest(2, false, false, 1, 1));
-        assertEquals(new RaftEffects.HardState(2, "b"), effects.hardState());
+        RaftStepOutput effects = receive(core, "b", new VoteRequest(2, false, false, 1, 1));
+        assertEquals(new RaftStepOutput.HardState(2, "b"), effects.hardState());
         assertEquals(new VoteResponse(2, false, true), onlyMessageTo("b", effects));
         assertTrue(effects.earlyMessages().isEmpty());
         assertReply(new VoteResponse(2, false, false), core, "c", new VoteRequest(2, false, false, 9, 2));
@@ -184,7 +184,7 @@ class RaftCoreTest {
     @Test
     void rejectsProposalForAnotherTerm() {
         RaftCore core = establishedLeader(state(1, null, initialConfiguration(ABC)));
-        RaftEffects effects = step(core, new RaftEvent.Proposal(core.term() + 1, "b", 1, 1, new byte[] {1}));
+        RaftStepOutput effects = step(core, new RaftEvent.Proposal(core.term() + 1, "b", 1, 1, new byte[] {1}));
         assertEquals(1, effects.rejectedProposals().size());
         assertTrue(effects.entries().isEmpty());
     }
@@ -192,7 +192,7 @@ class RaftCoreTest {
     @Test
     void ignoresProposalForTermBeforeRestart() {
         RaftCore core = establishedLeader(state(1, null, initialConfiguration(ABC)));
-        RaftEffects effects = step(core, new RaftEvent.Proposal(1, "b", 1, 1, new byte[] {1}));
+        RaftStepOutput effects = step(core, new RaftEvent.Proposal(1, "b", 1, 1, new byte[] {1}));
         assertTrue(effects.rejectedProposals().isEmpty());
         assertTrue(effects.entries().isEmpty());
     }
@@ -209,7 +209,7 @@ class RaftCoreTest {
     @Test
     void resentBatchReplacesOnlyConflictingSuffix() {
         RaftCore core = core(state(2, null, initialConfiguration(ABC), command(2, 2), command(3, 2), command(4, 2)));
-        RaftEffects effects =
+        RaftStepOutput effects =
                 receive(core, "b", new AppendRequest(5, 0, 1, 1, 0, List.of(command(2, 2), command(3, 4))));
         assertEquals(3, core.lastIndex());
         assertEquals(
@@ -220,7 +220,7 @@ class RaftCoreTest {
     @Test
     void acknowledgesAndCommitsOnlyVerifiedEntries() {
         RaftCore core = core(state(2, null, initialConfiguration(ABC), command(2, 2), command(3, 2)));
-        RaftEffects effects = receive(core, "b", new AppendRequest(5, 0, 1, 1, 3, List.of()));
+        RaftStepOutput effects = receive(core, "b", new AppendRequest(5, 0, 1, 1, 3, List.of()));
         assertEquals(1, core.commitIndex());
         assertEquals(new AppendResponse(5, 0, true, 1, 0), onlyMessageTo("b", effects));
         effects = receive(core, "b", new AppendRequest(5, 0, 1, 1, 3, List.of(command(2, 2))));
@@ -243,7 +243,7 @@ class RaftCoreTest {
     void ignoresSnapshotAtOrBelowCommitIndex() {
         RaftCore core = core(state(2, null, initialConfiguration(ABC), command(2, 2)));
         receive(core, "b", new AppendRequest(3, 0, 2, 2, 2, List.of()));
-        RaftEffects effects =
+        RaftStepOutput effects =
                 receive(core, "b", new SnapshotRequest(3, 0, new SnapshotMeta(2, 2, ABC), 1, 0, 0, new byte[1]));
         assertNull(effects.install());
         assertEquals(new AppendResponse(3, 0, true, 2, 0), onlyMessageTo("b", effects));
@@ -255,10 +255,10 @@ class RaftCoreTest {
         SnapshotMeta meta = new SnapshotMeta(9, 3, ABC);
         int crc = checksum(new byte[] {1, 2, 3});
         receive(core, "b", new SnapshotRequest(3, 0, meta, 3, crc, 0, new byte[] {1, 2}));
-        RaftEffects repeated = receive(core, "b", new SnapshotRequest(3, 0, meta, 3, crc, 0, new byte[] {1, 2}));
+        RaftStepOutput repeated = receive(core, "b", new SnapshotRequest(3, 0, meta, 3, crc, 0, new byte[] {1, 2}));
         assertEquals(new RaftMessage.SnapshotResponse(3, 0, 9, 2), onlyMessageTo("b", repeated));
-        RaftEffects last = receive(core, "b", new SnapshotRequest(3, 0, meta, 3, crc, 2, new byte[] {3}));
-        RaftEffects.SnapshotInstall install = last.install();
+        RaftStepOutput last = receive(core, "b", new SnapshotRequest(3, 0, meta, 3, crc, 2, new byte[] {3}));
+        RaftStepOutput.SnapshotInstall install = last.install();
         assertEquals(3, install == null ? 0 : install.data().length);
         assertEquals(ABC, core.configuration());
         assertEquals(9, core.commitIndex());
@@ -271,7 +271,7 @@ class RaftCoreTest {
         SnapshotMeta meta = new SnapshotMeta(9, 3, ABC);
         int crc = checksum(new byte[] {1, 2, 3});
         receive(core, "b", new SnapshotRequest(3, 0, meta, 3, crc, 0, new byte[] {1, 2}));
-        RaftEffects corrupt = receive(core, "b", new SnapshotRequest(3, 0, meta, 3, crc, 2, new byte[] {4}));
+        RaftStepOutput corrupt = receive(core, "b", new SnapshotRequest(3, 0, meta, 3, crc, 2, new byte[] {4}));
         assertNull(corrupt.install());
         assertEquals(new RaftMessage.SnapshotResponse(3, 0, 9, 0), onlyMessageTo("b", corrupt));
         assertEquals(0, core.commitIndex());
@@ -283,7 +283,7 @@ class RaftCoreTest {
     @Test
     void learnerNeverCampaigns() {
         RaftCore core = core(PersistentRaftState.empty());
-        RaftEffects effects = waitTimeouts(core, 10);
+        RaftStepOutput effects = waitTimeouts(core, 10);
         assertTrue(effects.messages().isEmpty());
         assertSame(Role.FOLLOWER, core.role());
         assertEquals(0, core.term());
@@ -318,9 +318,9 @@ class RaftCoreTest {
         step(core, new RaftEvent.LogPersisted(3));
         receive(core, "d", new AppendResponse(2, 0, true, 3, 0));
         assertEquals(2, core.commitIndex(), "a and d are not a quorum of a, b, c");
-        RaftEffects effects = receive(core, "b", new AppendResponse(2, 0, true, 3, 0));
+        RaftStepOutput effects = receive(core, "b", new AppendResponse(2, 0, true, 3, 0));
         assertEquals(3, core.commitIndex());
-        assertEquals(List.of(new RaftEffects.QueryResult("token", null, 3)), effects.queryResults());
+        assertEquals(List.of(new RaftStepOutput.QueryResult("token", null, 3)), effects.queryResults());
     }
 
     @Test
@@ -329,13 +329,13 @@ class RaftCoreTest {
         elect(core);
         assertSame(RejectReason.BUSY, rejectReason(step(core, new RaftEvent.MembershipChange("c", false, "early"))));
         receive(core, "b", new AppendResponse(2, 0, true, 2, 0));
-        RaftEffects accepted = step(core, new RaftEvent.MembershipChange("c", false, "first"));
+        RaftStepOutput accepted = step(core, new RaftEvent.MembershipChange("c", false, "first"));
         assertTrue(accepted.queryResults().isEmpty());
         assertEquals(Set.of("a", "b"), core.configuration().voters());
         assertSame(RejectReason.BUSY, rejectReason(step(core, new RaftEvent.MembershipChange("d", true, "second"))));
     }
 
-    private static @Nullable RejectReason rejectReason(RaftEffects effects) {
+    private static @Nullable RejectReason rejectReason(RaftStepOutput effects) {
         assertEquals(1, effects.queryResults().size());
         return effects.queryResults().get(0).rejectReason();
     }
@@ -351,7 +351,7 @@ class RaftCoreTest {
     @Test
     void rejectsRemovalOfLeaderOrLastVoter() {
         RaftCore core = establishedLeader(state(1, null, initialConfiguration(ABC)));
-        RaftEffects effects = step(core, new RaftEvent.MembershipChange("a", false, "self"));
+        RaftStepOutput effects = step(core, new RaftEvent.MembershipChange("a", false, "self"));
         assertSame(RejectReason.IS_LEADER, rejectReason(effects));
         RaftCore soleVoter = core(state(1, null, initialConfiguration(VoterConfiguration.of(List.of("a")))));
         step(soleVoter);
@@ -379,13 +379,13 @@ class RaftCoreTest {
     void readWaitsForCommitInTermAndQuorumConfirmation() {
         RaftCore core = core(state(1, null, initialConfiguration(ABC)));
         elect(core);
-        RaftEffects queued = step(core, new RaftEvent.ReadIndexRequest("a", "read"));
+        RaftStepOutput queued = step(core, new RaftEvent.ReadIndexRequest("a", "read"));
         assertTrue(queued.queryResults().isEmpty());
-        RaftEffects effects = receive(core, "b", new AppendResponse(2, 0, true, 2, 0));
+        RaftStepOutput effects = receive(core, "b", new AppendResponse(2, 0, true, 2, 0));
         assertTrue(effects.queryResults().isEmpty(), "a response sent before the read round must not confirm the read");
         AppendRequest heartbeat = (AppendRequest) messagesTo("c", effects).get(0);
         effects = receive(core, "c", new AppendResponse(2, heartbeat.round(), false, 1, 0));
-        assertEquals(List.of(new RaftEffects.QueryResult("read", null, 2)), effects.queryResults());
+        assertEquals(List.of(new RaftStepOutput.QueryResult("read", null, 2)), effects.queryResults());
     }
 
     @Test
@@ -393,7 +393,7 @@ class RaftCoreTest {
         RaftCore core = establishedLeader(state(1, null, initialConfiguration(ABC)));
         step(core, new RaftEvent.Proposal(2, "a", 1, 1, new byte[] {1}));
         step(core, new RaftEvent.LogPersisted(3));
-        RaftEffects effects = step(core, new RaftEvent.TransferLeadership("b"));
+        RaftStepOutput effects = step(core, new RaftEvent.TransferLeadership("b"));
         assertTrue(messagesTo("b", effects).stream().noneMatch(TimeoutNow.class::isInstance));
         effects = step(core, new RaftEvent.Proposal(2, "a", 1, 2, new byte[] {1}));
         assertEquals(1, effects.rejectedProposals().size());
@@ -409,7 +409,7 @@ class RaftCoreTest {
         SnapshotMeta meta = new SnapshotMeta(9, 1, ABC);
         RaftCore core = core(new PersistentRaftState(1, null, false, meta, 5, 9, 1, List.of(), 9));
         elect(core);
-        RaftEffects effects = receive(core, "c", new AppendResponse(2, 0, false, 9, 3));
+        RaftStepOutput effects = receive(core, "c", new AppendResponse(2, 0, false, 9, 3));
         assertEquals(1, effects.chunks().size());
         assertEquals(0, effects.chunks().get(0).offset());
         assertTrue(core.isSendingSnapshot());
@@ -426,7 +426,7 @@ class RaftCoreTest {
     @Test
     void wipedMemberReceivesFullLogAndDoesNotVote() {
         RaftCore core = establishedLeader(state(1, null, initialConfiguration(ABC)));
-        RaftEffects effects = receive(core, "b", new AppendResponse(2, 0, false, 2, 0));
+        RaftStepOutput effects = receive(core, "b", new AppendResponse(2, 0, false, 2, 0));
         AppendRequest probe = (AppendRequest) messagesTo("b", effects).get(0);
         assertEquals(0, probe.previousIndex());
         assertEquals(2, probe.entries().size());
@@ -442,7 +442,7 @@ class RaftCoreTest {
         for (int request = 1; request <= 5; request++) {
             RaftEvent.Proposal proposal = new RaftEvent.Proposal(2, "a", 1, request, new byte[600]);
             assertTrue(step(core, proposal).rejectedProposals().isEmpty(), "command " + request);
-            RaftEffects.RejectedProposal rejected =
+            RaftStepOutput.RejectedProposal rejected =
                     step(core, proposal).rejectedProposals().get(0);
             assertSame(RejectReason.BUSY, rejected.reason());
             step(core, new RaftEvent.LogPersisted(core.lastIndex()));

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class RaftScriptedScenarioTest {
     private static final RaftSettings SETTINGS = RaftSettings.defaults().withFixedTiming(300, 60);
 
-    private record Envelope(String from, RaftEffects.OutboundMessage send) {}
+    private record Envelope(String from, RaftStepOutput.OutboundMessage send) {}
 
     private final Map<String, RaftCore> cores = new TreeMap<>();
     private final Map<String, String> states = new HashMap<>();
@@ -87,7 +87,7 @@ final class RaftScriptedScenarioTest {
 
     private void deliver() {
         for (Envelope envelope = inFlight.poll(); envelope != null; envelope = inFlight.poll()) {
-            RaftEffects.OutboundMessage send = envelope.send();
+            RaftStepOutput.OutboundMessage send = envelope.send();
             if (!isolated.contains(envelope.from()) && !isolated.contains(send.to())) {
                 String text =
                         send.message().toString().replaceAll("RaftEntry\\[index=(\\d+), term=(\\d+).*?@\\w+]", "$1/$2");
@@ -100,7 +100,7 @@ final class RaftScriptedScenarioTest {
 
     private void step(String id, RaftEvent... events) {
         RaftCore core = core(id);
-        RaftEffects effects = core.step(now, List.of(events));
+        RaftStepOutput effects = core.step(now, List.of(events));
         Optional.ofNullable(effects.hardState())
                 .ifPresent(hardState -> print(id + " syncs term " + hardState.term() + ", vote " + hardState.vote()));
         effects.entries()

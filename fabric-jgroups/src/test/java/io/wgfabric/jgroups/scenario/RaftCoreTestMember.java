@@ -3,11 +3,11 @@ package io.wgfabric.jgroups.scenario;
 import io.wgfabric.jgroups.raft.PersistentRaftState;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftCore.Role;
-import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.RaftMessage;
 import io.wgfabric.jgroups.raft.RaftSettings;
+import io.wgfabric.jgroups.raft.RaftStepOutput;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.scenario.RaftScenarioNetwork.Envelope;
@@ -116,12 +116,12 @@ final class RaftCoreTestMember implements RaftScenarioMember {
         }
     }
 
-    private void execute(RaftEffects effects) throws IOException {
-        RaftEffects.SnapshotInstall install = effects.install();
+    private void execute(RaftStepOutput effects) throws IOException {
+        RaftStepOutput.SnapshotInstall install = effects.install();
         if (install != null) {
             install(install);
         }
-        RaftEffects.HardState state = effects.hardState();
+        RaftStepOutput.HardState state = effects.hardState();
         if (state != null) {
             beforeDiskWrite();
             wal.saveHardState(state);
@@ -142,7 +142,7 @@ final class RaftCoreTestMember implements RaftScenarioMember {
                     new RaftEvent.LogPersisted(entries.get(entries.size() - 1).index()));
         }
         effects.messages().forEach(send -> send(send.to(), send.message()));
-        for (RaftEffects.SnapshotChunk chunk : effects.chunks()) {
+        for (RaftStepOutput.SnapshotChunk chunk : effects.chunks()) {
             send(chunk);
         }
         effects.committed().forEach(this::apply);
@@ -193,7 +193,7 @@ final class RaftCoreTestMember implements RaftScenarioMember {
     }
 
     /** Installs a snapshot. A scheduled crash may occur between any two of the file operations. */
-    private void install(RaftEffects.SnapshotInstall install) throws IOException {
+    private void install(RaftStepOutput.SnapshotInstall install) throws IOException {
         if (crashAt >= 0) {
             InterruptedSnapshotFixtures interrupted = new InterruptedSnapshotFixtures(directory);
             wal.install(install.meta(), install.data());
@@ -244,7 +244,7 @@ final class RaftCoreTestMember implements RaftScenarioMember {
         cluster.network().send(new Envelope(id, to, kind, message));
     }
 
-    private void send(RaftEffects.SnapshotChunk chunk) throws IOException {
+    private void send(RaftStepOutput.SnapshotChunk chunk) throws IOException {
         byte[] data = wal.snapshots().readChunk(chunk.meta(), chunk.offset(), CHUNK_BYTES);
         SnapshotStore.StoredSnapshot stored = wal.snapshots().latest();
         if (data != null && stored != null) {
@@ -254,14 +254,14 @@ final class RaftCoreTestMember implements RaftScenarioMember {
         }
     }
 
-    private void reject(long requestId, RaftEffects.RejectReason reason) {
+    private void reject(long requestId, RaftStepOutput.RejectReason reason) {
         ScenarioClientRequest rejected = proposals.remove(requestId);
         if (rejected != null) {
             rejected.reject(reason.name());
         }
     }
 
-    private void onQueryResult(RaftEffects.QueryResult result) {
+    private void onQueryResult(RaftStepOutput.QueryResult result) {
         QueryToken token = (QueryToken) result.token();
         if (result.rejectReason() != null) {
             token.request().reject(result.rejectReason().name());

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.jgroups.GoldenFiles;
-import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
 import io.wgfabric.jgroups.raft.RaftMessage;
+import io.wgfabric.jgroups.raft.RaftStepOutput.RejectReason;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -32,8 +32,8 @@ class RaftFrameGoldenTest {
                 "Consensus", new RaftFrame.ConsensusMessage(new RaftMessage.TimeoutNow(5)),
                 "Forward", new RaftFrame.ForwardedProposal(5, 6, 7, bytes),
                 "Refused", new RaftFrame.ProposalRejection(5, 7),
-                "Ask", new RaftFrame.QueryRequest(7, PendingLeaderRequest.Kind.ADD_VOTER, "nü2"),
-                "Ask-read", new RaftFrame.QueryRequest(7, PendingLeaderRequest.Kind.READ, ""),
+                "Ask", new RaftFrame.QueryRequest(7, PendingRaftQuery.Kind.ADD_VOTER, "nü2"),
+                "Ask-read", new RaftFrame.QueryRequest(7, PendingRaftQuery.Kind.READ, ""),
                 "Told", new RaftFrame.QueryResponse(7, null, 9),
                 "Told-refusal", new RaftFrame.QueryResponse(7, RejectReason.NOT_READY, 0),
                 "Datagram", new RaftFrame.Datagram(bytes)));
@@ -70,7 +70,7 @@ class RaftFrameGoldenTest {
     void wireCodesAreStable() {
         assertEquals(
                 List.of("READ 1", "ADD_VOTER 2", "REMOVE_VOTER 3"),
-                Arrays.stream(PendingLeaderRequest.Kind.values())
+                Arrays.stream(PendingRaftQuery.Kind.values())
                         .map(kind -> kind + " " + kind.code())
                         .toList());
         assertEquals(

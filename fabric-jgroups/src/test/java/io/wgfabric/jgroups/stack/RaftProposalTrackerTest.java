@@ -12,10 +12,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
-import io.wgfabric.jgroups.raft.RaftEffects;
-import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
+import io.wgfabric.jgroups.raft.RaftStepOutput;
+import io.wgfabric.jgroups.raft.RaftStepOutput.RejectReason;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.time.Duration;
@@ -56,7 +56,7 @@ class RaftProposalTrackerTest {
     }
 
     private CompletableFuture<Void> read() {
-        return proposals.query(PendingLeaderRequest.Kind.READ, "", TIMEOUT);
+        return proposals.query(PendingRaftQuery.Kind.READ, "", TIMEOUT);
     }
 
     private RaftFrame.ForwardedProposal forwardedAt(int index) {
@@ -83,7 +83,7 @@ class RaftProposalTrackerTest {
         RaftProposalTracker restarted = new RaftProposalTracker(
                 "b", ORIGIN << 32, 10, network, mailbox, Runnable::run, System::nanoTime, () -> "no quorum");
         restarted.onLeadershipChanged(new RaftProposalTracker.Leadership(1, "a"));
-        CompletableFuture<Void> read = restarted.query(PendingLeaderRequest.Kind.READ, "", TIMEOUT);
+        CompletableFuture<Void> read = restarted.query(PendingRaftQuery.Kind.READ, "", TIMEOUT);
         restarted.handleFrame("a", new RaftFrame.QueryResponse(oldRequest.requestId(), null, 0));
         assertFalse(read.isDone());
         assertFalse(lost.isDone());
@@ -188,7 +188,7 @@ class RaftProposalTrackerTest {
         proposals.handleFrame("d", new RaftFrame.ForwardedProposal(3, 6, 7 << 12, COMMAND));
         assertEquals(List.of("c", "d"), drainProposers());
 
-        proposals.onRejected(new RaftEffects.RejectedProposal(
+        proposals.onRejected(new RaftStepOutput.RejectedProposal(
                 new RaftEvent.Proposal(3, "c", 5, 7 << 12, COMMAND), RejectReason.NOT_LEADER));
         proposals.handleFrame("c", first);
         RaftFrame rejection = new RaftFrame.ProposalRejection(3, 7 << 12);
@@ -220,7 +220,7 @@ class RaftProposalTrackerTest {
         advance(0);
         CompletableFuture<byte[]> command = append();
         CompletableFuture<Void> read = read();
-        CompletableFuture<Void> change = proposals.query(PendingLeaderRequest.Kind.ADD_VOTER, "d", TIMEOUT);
+        CompletableFuture<Void> change = proposals.query(PendingRaftQuery.Kind.ADD_VOTER, "d", TIMEOUT);
         advance(2999);
         assertFalse(command.isDone() || read.isDone() || change.isDone());
         advance(1);
@@ -255,8 +255,8 @@ class RaftProposalTrackerTest {
         setLeader(3, "a");
         CompletableFuture<byte[]> command = proposals.append(COMMAND, Duration.ofSeconds(8));
         CompletableFuture<Void> change =
-                proposals.query(PendingLeaderRequest.Kind.REMOVE_VOTER, "d", Duration.ofSeconds(8));
-        CompletableFuture<Void> read = proposals.query(PendingLeaderRequest.Kind.READ, "", Duration.ofSeconds(8));
+                proposals.query(PendingRaftQuery.Kind.REMOVE_VOTER, "d", Duration.ofSeconds(8));
+        CompletableFuture<Void> read = proposals.query(PendingRaftQuery.Kind.READ, "", Duration.ofSeconds(8));
         setLeader(4, null);
         advance(0);
         advance(7999);
@@ -333,7 +333,7 @@ class RaftProposalTrackerTest {
     void framesRoundTrip() {
         List<RaftFrame> frames = List.of(
                 new RaftFrame.ProposalRejection(1, 2),
-                new RaftFrame.QueryRequest(3, PendingLeaderRequest.Kind.ADD_VOTER, "zoë"),
+                new RaftFrame.QueryRequest(3, PendingRaftQuery.Kind.ADD_VOTER, "zoë"),
                 new RaftFrame.QueryResponse(4, RejectReason.BUSY, 5),
                 new RaftFrame.QueryResponse(4, null, 5));
         for (RaftFrame frame : frames) {

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.jgroups.raft.PersistentRaftState;
-import io.wgfabric.jgroups.raft.RaftEffects.HardState;
 import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.raft.RaftStepOutput.HardState;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.io.IOException;

@@ -13,7 +13,7 @@ import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.core.wire.AddressAllocationInfo;
 import io.wgfabric.core.wire.AgentlessDeviceMessages.AddDeviceRequest;
 import io.wgfabric.core.wire.AgentlessDeviceMessages.AddDeviceResponse;
 import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceImportRequest;
@@ -360,21 +360,22 @@ public final class FabricClient {
      * Lists the overlay IP addresses that are not free for allocation. These are leased, reserved, or released too
      * recently to be reused. They are in ascending order.
      */
-    public ManagerResponse<List<AddressInfo>> listAddresses() {
-        return list("/v1/ipam/addresses", AddressInfo.class);
+    public ManagerResponse<List<AddressAllocationInfo>> listAddresses() {
+        return list("/v1/ipam/addresses", AddressAllocationInfo.class);
     }
 
     /** Reserves an address for a node name. */
-    public ManagerResponse<AddressInfo> reserveAddress(Address address, NodeName name) {
-        return call("POST", "/v1/ipam/reservations", new ReserveAddressRequest(address, name), AddressInfo.class);
+    public ManagerResponse<AddressAllocationInfo> reserveAddress(Address address, NodeName name) {
+        return call(
+                "POST", "/v1/ipam/reservations", new ReserveAddressRequest(address, name), AddressAllocationInfo.class);
     }
 
     /**
      * Makes an address available for allocation again. The address must be reserved, or recently released and not yet
      * reusable.
      */
-    public ManagerResponse<AddressInfo> releaseAddress(Address address) {
-        return call("DELETE", "/v1/ipam/addresses/" + encode(address.toString()), null, AddressInfo.class);
+    public ManagerResponse<AddressAllocationInfo> releaseAddress(Address address) {
+        return call("DELETE", "/v1/ipam/addresses/" + encode(address.toString()), null, AddressAllocationInfo.class);
     }
 
     /**

@@ -6,7 +6,7 @@ import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
@@ -38,23 +38,23 @@ final class AccessPolicyResource {
     private static final AccessPolicy ALLOW_ALL = new AccessPolicy(
             null, List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.ANY), null)), null);
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
-    AccessPolicyResource(RestApiContext context, AsyncRestResponder support) {
+    AccessPolicyResource(RestApiDependencies context, AsyncRestResponder support) {
         this.context = context;
         this.support = support;
     }
 
-    private static List<PolicyVersion> versions(FabricView view) {
+    private static List<PolicyVersion> versions(FabricStateView view) {
         return view.cluster().map(Cluster::policyVersions).orElse(List.of());
     }
 
-    private static Optional<AccessPolicy> activePolicy(FabricView view) {
+    private static Optional<AccessPolicy> activePolicy(FabricStateView view) {
         return view.cluster().flatMap(Cluster::accessPolicy);
     }
 
-    private static List<TrafficSourceOrDestination> nodes(FabricView view) {
+    private static List<TrafficSourceOrDestination> nodes(FabricStateView view) {
         return view.nodes().stream()
                 .filter(Node::isActive)
                 .map(TrafficSourceOrDestination::of)
@@ -69,7 +69,7 @@ final class AccessPolicyResource {
 
     void show(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
-            FabricView view = read.view();
+            FabricStateView view = read.view();
             List<PolicyVersion> versions = versions(view);
             if (versions.isEmpty()) {
                 return new PolicyResponse(null, null, null, null, List.of(), read.staleFlag());
@@ -86,13 +86,13 @@ final class AccessPolicyResource {
         });
     }
 
-    private List<UnfilteredNode> unfilteredNodes(FabricView view) {
+    private List<UnfilteredNode> unfilteredNodes(FabricStateView view) {
         return view.nodes().stream()
                 .flatMap(node -> unfilteredReason(node).stream().map(reason -> new UnfilteredNode(node.name(), reason)))
                 .toList();
     }
 
-    private static String author(FabricView view, PolicyVersion version) {
+    private static String author(FabricStateView view, PolicyVersion version) {
         return view.operators().stream()
                 .filter(operator -> operator.id().text().equals(version.by().id()))
                 .map(operator -> operator.name())
@@ -108,7 +108,7 @@ final class AccessPolicyResource {
                         .toList()));
     }
 
-    private static PolicyVersionInfo versionInfo(FabricView view, PolicyVersion version) {
+    private static PolicyVersionInfo versionInfo(FabricStateView view, PolicyVersion version) {
         AccessPolicy policy = version.policy();
         Integer rules = policy == null ? null : policy.rules().size();
         return new PolicyVersionInfo(version.number(), version.since(), author(view, version), rules, policy);
@@ -128,7 +128,7 @@ final class AccessPolicyResource {
         return policy;
     }
 
-    private static PolicyImpact impact(AccessPolicy policy, @Nullable AccessPolicy previous, FabricView view) {
+    private static PolicyImpact impact(AccessPolicy policy, @Nullable AccessPolicy previous, FabricStateView view) {
         PolicyEvaluator check = new PolicyEvaluator(policy, nodes(view));
         PolicyEvaluator.ConnectivityChange change = check.impactComparedTo(previous);
         return new PolicyImpact(
@@ -165,7 +165,7 @@ final class AccessPolicyResource {
                     .map(event -> ((Event.PolicySet) event).number())
                     .findFirst()
                     .orElse(0);
-            FabricView view = context.fabric().view();
+            FabricStateView view = context.fabric().view();
             AccessPolicy previous = versions(view).stream()
                     .filter(version -> version.number() == number - 1)
                     .findFirst()
@@ -187,7 +187,7 @@ final class AccessPolicyResource {
         support.respondToRead(exchange, read -> explain(read.view(), from, to, ports));
     }
 
-    private PolicyExplanation explain(FabricView view, String from, String to, PortRange ports) {
+    private PolicyExplanation explain(FabricStateView view, String from, String to, PortRange ports) {
         TrafficSourceOrDestination source = resolveParty(view, from);
         TrafficSourceOrDestination target = resolveParty(view, to);
         AccessPolicy policy = activePolicy(view).orElse(null);
@@ -211,7 +211,7 @@ final class AccessPolicyResource {
     }
 
     /** Parses a traffic source or destination: a node's name, ID or address, a subnet, or {@code internet}. */
-    private static TrafficSourceOrDestination resolveParty(FabricView view, String text) {
+    private static TrafficSourceOrDestination resolveParty(FabricStateView view, String text) {
         if (text.equals(PolicySelector.INTERNET.value())) {
             return TrafficSourceOrDestination.of(Prefix.parse("0.0.0.0/0"));
         }

@@ -2,7 +2,7 @@ package io.wgfabric.manager.rest;
 
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.AgentlessDeviceService;
@@ -26,10 +26,10 @@ import java.util.function.Function;
 /** REST endpoints for agentless WireGuard clients (devices). They add devices and configure their gateways. */
 final class AgentlessDeviceResource {
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
-    AgentlessDeviceResource(RestApiContext context, AsyncRestResponder support) {
+    AgentlessDeviceResource(RestApiDependencies context, AsyncRestResponder support) {
         this.context = context;
         this.support = support;
     }
@@ -57,7 +57,7 @@ final class AgentlessDeviceResource {
             String fileName = WireGuardClientConfigWriter.tunnelName(config.name()) + ".conf";
             String qrCode =
                     providedKey == null ? QrImage.of(file).map(QrImage::svg).orElse(null) : null;
-            FabricView view = context.fabric().view();
+            FabricStateView view = context.fabric().view();
             boolean pending = view.node(config.id()).filter(Node::isPending).isPresent();
             return new AddDeviceResponse(config, fileName, file, qrCode, pending);
         });

@@ -12,10 +12,10 @@ final class BackupResource {
     /** Allows only one backup at a time. A backup needs several times as much memory as the cluster state. */
     private final Semaphore permit = new Semaphore(1);
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
-    BackupResource(RestApiContext context, AsyncRestResponder support) {
+    BackupResource(RestApiDependencies context, AsyncRestResponder support) {
         this.context = context;
         this.support = support;
     }

@@ -11,7 +11,7 @@ import java.security.cert.X509Certificate;
 final class CertificateResource {
     private final CertificateIssuer issuer;
 
-    CertificateResource(RestApiContext context) {
+    CertificateResource(RestApiDependencies context) {
         issuer = new CertificateIssuer(context.keyring(), context.clock());
     }
 

@@ -5,7 +5,7 @@ import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
@@ -33,7 +33,7 @@ final class DnsResource {
         support.respondToRead(exchange, read -> toResponse(read.view(), read.staleFlag()));
     }
 
-    private static DnsResponse toResponse(FabricView view, @Nullable Boolean stale) {
+    private static DnsResponse toResponse(FabricStateView view, @Nullable Boolean stale) {
         DnsSettings dns = view.cluster().map(Cluster::dns).orElse(DnsSettings.DEFAULT);
         List<DnsNameInfo> names = new ArrayList<>();
         view.nodes().stream()

@@ -3,13 +3,13 @@ package io.wgfabric.manager.rest;
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.core.wire.AddressAllocationInfo;
 import io.wgfabric.core.wire.ApiRequests.AddPoolRequest;
 import io.wgfabric.core.wire.ApiRequests.ReserveAddressRequest;
 import io.wgfabric.core.wire.Page;
@@ -48,11 +48,14 @@ final class IpAddressResource {
         support.respondToRead(exchange, read -> page(read, after, limit));
     }
 
-    private static Page<AddressInfo> page(AsyncRestResponder.ReadResult read, @Nullable Address after, int limit) {
-        FabricView view = read.view();
+    private static Page<AddressAllocationInfo> page(
+            AsyncRestResponder.ReadResult read, @Nullable Address after, int limit) {
+        FabricStateView view = read.view();
         List<AddressStatus> uses = view.addresses(after, limit + 1);
-        List<AddressInfo> rows =
-                uses.stream().limit(limit).map(use -> AddressInfo.of(use, view)).toList();
+        List<AddressAllocationInfo> rows = uses.stream()
+                .limit(limit)
+                .map(use -> AddressAllocationInfo.of(use, view))
+                .toList();
         String next = uses.size() > limit ? uses.get(limit - 1).address().toString() : null;
         return new Page<>(rows, next, view.revision(), read.staleFlag());
     }
@@ -88,9 +91,9 @@ final class IpAddressResource {
         support.respondToCommand(exchange, new Command.ReleaseAddress(address), 200, view -> row(view, address));
     }
 
-    private static AddressInfo row(FabricView view, Address address) {
+    private static AddressAllocationInfo row(FabricStateView view, Address address) {
         return view.address(address)
-                .map(use -> AddressInfo.of(use, view))
+                .map(use -> AddressAllocationInfo.of(use, view))
                 .orElseThrow(IpAddressResource::missingAfterCommit);
     }
 

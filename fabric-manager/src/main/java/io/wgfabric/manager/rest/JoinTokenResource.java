@@ -3,10 +3,10 @@ package io.wgfabric.manager.rest;
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
 
 import io.wgfabric.api.Command.RevokeToken;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -25,10 +25,10 @@ import java.util.stream.Stream;
 /** REST endpoints for join tokens. */
 final class JoinTokenResource {
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
-    JoinTokenResource(RestApiContext context, AsyncRestResponder support) {
+    JoinTokenResource(RestApiDependencies context, AsyncRestResponder support) {
         this.context = context;
         this.support = support;
     }
@@ -75,7 +75,7 @@ final class JoinTokenResource {
         RevokeToken command = new RevokeToken(id, exchange.booleanParam("cascade"));
         support.respondAsync(exchange, support.submit(exchange, command), 200, outcome -> {
             // An unknown token means 403 for a joining node, but 404 here.
-            if (outcome instanceof Outcome.Rejected rejected
+            if (outcome instanceof CommandOutcome.Rejected rejected
                     && rejected.rejection().reason() == CommandRejection.Reason.TOKEN_UNKNOWN) {
                 throw notFound(id.text());
             }
@@ -88,7 +88,7 @@ final class JoinTokenResource {
         return TokenInfo.of(token, context.fabric().time());
     }
 
-    private static Token find(FabricView view, TokenId id) {
+    private static Token find(FabricStateView view, TokenId id) {
         return view.token(id).orElseThrow(() -> notFound(id.text()));
     }
 

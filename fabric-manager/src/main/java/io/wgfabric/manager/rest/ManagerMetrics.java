@@ -35,7 +35,7 @@ final class ManagerMetrics implements AutoCloseable {
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final Timer joinLatency;
     private final Timer fanOut;
     private final LongAdder acceptedJoins = new LongAdder();
@@ -44,7 +44,7 @@ final class ManagerMetrics implements AutoCloseable {
     private final Map<String, Counter> rejections = new ConcurrentHashMap<>();
     private final Map<String, AtomicInteger> nodeCounts = new ConcurrentHashMap<>();
 
-    ManagerMetrics(RestApiContext context, IntSupplier watchers) {
+    ManagerMetrics(RestApiDependencies context, IntSupplier watchers) {
         this.context = context;
         // These names violate the Prometheus conventions, and the standard exporters provide the same values.
         registry.config()
@@ -166,11 +166,11 @@ final class ManagerMetrics implements AutoCloseable {
         gcMetrics.bindTo(registry);
     }
 
-    private void gauge(String name, String description, ToDoubleFunction<RestApiContext> value) {
+    private void gauge(String name, String description, ToDoubleFunction<RestApiDependencies> value) {
         Gauge.builder(name, context, value).description(description).register(registry);
     }
 
-    private static long countUnfilteredNodes(RestApiContext context) {
+    private static long countUnfilteredNodes(RestApiDependencies context) {
         return context.fabric().view().nodes().stream()
                 .flatMap(node -> context.presence().last(node.id()).stream())
                 .filter(last -> last.heartbeat().open() != null)
@@ -181,7 +181,7 @@ final class ManagerMetrics implements AutoCloseable {
         gauge(name, description, c -> value.applyAsDouble(c.fabric().log().status()));
     }
 
-    private void counter(String name, String description, ToDoubleFunction<RestApiContext> value) {
+    private void counter(String name, String description, ToDoubleFunction<RestApiDependencies> value) {
         FunctionCounter.builder(name, context, value).description(description).register(registry);
     }
 

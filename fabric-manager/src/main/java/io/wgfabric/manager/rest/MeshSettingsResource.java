@@ -5,7 +5,7 @@ import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.Topology;
@@ -22,10 +22,10 @@ import java.util.concurrent.CompletionStage;
 /** REST endpoints for the cluster-wide mesh settings. */
 final class MeshSettingsResource {
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
-    MeshSettingsResource(RestApiContext context, AsyncRestResponder support) {
+    MeshSettingsResource(RestApiDependencies context, AsyncRestResponder support) {
         this.context = context;
         this.support = support;
     }
@@ -56,7 +56,7 @@ final class MeshSettingsResource {
         return validated(() -> new MeshSettings(Topology.parse(topology), rotateEvery));
     }
 
-    private MeshResponse toResponse(FabricView view) {
+    private MeshResponse toResponse(FabricStateView view) {
         NodePresenceTracker presence = context.presence();
         MeshSettings settings = view.cluster().map(Cluster::meshSettings).orElse(MeshSettings.DEFAULT);
         PresharedKeyState preshared = view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeyState.INITIAL);

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
@@ -80,7 +80,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
      */
     private record NodeExcludedMessage(String gone, long epoch, Revision revision) {}
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final Set<NetmapStream> streams = ConcurrentHashMap.newKeySet();
 
     /** The netmap streams of nodes that await approval to join. No netmap reflects changes to their status. */
@@ -102,7 +102,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
 
     private volatile @Nullable String unavailableReason;
 
-    NetmapUpdateSender(RestApiContext context, Duration stallTimeout, int maxStreams) {
+    NetmapUpdateSender(RestApiDependencies context, Duration stallTimeout, int maxStreams) {
         this.context = context;
         limiter = new FairConnectionLimiter<>(maxStreams, MAX_STREAMS_PER_NODE, false);
         stallNanos = stallTimeout.toNanos();
@@ -186,7 +186,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
 
     /** Sends the current netmap to a newly opened stream. A broadcast would multiply traffic in a reconnect storm. */
     private void sendInitial(NetmapStream stream) {
-        FabricView view = context.fabric().view();
+        FabricStateView view = context.fabric().view();
         NetmapUpdate current = latestAt(view, stream.position().version());
         if (current != null) {
             send(view, stream, current);
@@ -198,7 +198,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
     }
 
     /** Returns the latest netmap update, or null if none exists. It is cached until the netmap changes. */
-    private @Nullable NetmapUpdate latestAt(FabricView view, StateVersion seen) {
+    private @Nullable NetmapUpdate latestAt(FabricStateView view, StateVersion seen) {
         PublishedNetmap published = context.netmaps().at(view, seen).orElse(null);
         NetmapUpdate cached = latest;
         if (published != null && (cached == null || cached.published() != published)) {
@@ -211,7 +211,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
      * Returns the netmap update to send to one node. Each spoke in a hub-and-spoke topology gets its own. All other
      * nodes get {@code shared}.
      */
-    private NetmapUpdate updateFor(FabricView view, NetmapStream stream, NetmapUpdate shared) {
+    private NetmapUpdate updateFor(FabricStateView view, NetmapStream stream, NetmapUpdate shared) {
         if (!HubAndSpokeNetmapFactory.isSpoke(view, stream.node())) {
             return shared;
         }
@@ -267,7 +267,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         publishing.set(false);
         idleBatching = false;
         publishedNanos = System.nanoTime();
-        FabricView view = context.fabric().view();
+        FabricStateView view = context.fabric().view();
         NetmapUpdate current = latestAt(view, latestClientVersion(view));
         if (current == null) {
             return;
@@ -284,7 +284,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
      * Returns the newest netmap version that any connected node has. Spokes are excluded. The version may come from
      * another manager. Versions ahead of this manager are ignored.
      */
-    private StateVersion latestClientVersion(FabricView view) {
+    private StateVersion latestClientVersion(FabricStateView view) {
         StateVersion stateVersion = view.stateVersion();
         StateVersion latestSeen = StateVersion.NONE;
         for (NetmapStream stream : streams) {
@@ -297,7 +297,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         return latestSeen;
     }
 
-    private void send(FabricView view, NetmapStream stream, NetmapUpdate update) {
+    private void send(FabricStateView view, NetmapStream stream, NetmapUpdate update) {
         Optional<Node> node = view.node(stream.node());
         if (node.isPresent() && node.get().isPending()) {
             if (pendingStreams.add(stream)) {
@@ -335,7 +335,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
             }
             Instant now = context.clock().instant();
             long nanos = System.nanoTime();
-            FabricView view = context.fabric().view();
+            FabricStateView view = context.fabric().view();
             int oldestCaGeneration =
                     view.signingKeyGenerations(SigningKeyType.AUTHORITY).oldest();
             byte[] ping = ping(view);
@@ -369,7 +369,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
                 : null;
     }
 
-    private static byte[] ping(FabricView view) {
+    private static byte[] ping(FabricStateView view) {
         return encode(Map.of("ping", view.revision()));
     }
 

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.TunnelReport;
@@ -17,10 +17,10 @@ final class NodeConnectivityResource {
     /** Maximum number of nodes per page. In a mesh of 1,500 nodes, a full page is 4 MB. */
     static final int MAX_NODES = 100;
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
-    NodeConnectivityResource(RestApiContext context, AsyncRestResponder support) {
+    NodeConnectivityResource(RestApiDependencies context, AsyncRestResponder support) {
         this.context = context;
         this.support = support;
     }
@@ -28,7 +28,7 @@ final class NodeConnectivityResource {
     void listForNode(RestExchange exchange) {
         String idOrName = exchange.pathParam("id");
         support.respondToRead(exchange, support.readForCaller(exchange), read -> {
-            FabricView view = read.view();
+            FabricStateView view = read.view();
             Stream<TunnelReport> reports = activePairs(view, NodeResource.find(view, idOrName)).stream();
             return exchange.page(read, reports, report -> report.other().text(), report -> row(view, report));
         });
@@ -36,14 +36,14 @@ final class NodeConnectivityResource {
 
     void listForMesh(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
-            FabricView view = read.view();
+            FabricStateView view = read.view();
             Function<Node, NodeTunnelReports> row = node -> new NodeTunnelReports(node.id(), activePairs(view, node));
             Stream<Node> nodes = view.nodes().stream();
             return exchange.page(MAX_NODES, read, nodes, node -> node.id().text(), row);
         });
     }
 
-    private List<TunnelReport> activePairs(FabricView view, Node node) {
+    private List<TunnelReport> activePairs(FabricStateView view, Node node) {
         return node.isActive()
                 ? context.presence().pairs(node.id()).stream()
                         .filter(report ->
@@ -52,7 +52,7 @@ final class NodeConnectivityResource {
                 : List.of();
     }
 
-    private static PairInfo row(FabricView view, TunnelReport report) {
+    private static PairInfo row(FabricStateView view, TunnelReport report) {
         NodeId via = report.via();
         return new PairInfo(
                 report.other(),

@@ -24,7 +24,7 @@ final class NodeInfoMapper {
 
     private NodeInfoMapper() {}
 
-    static NodeInfo of(Node node, RestApiContext context, @Nullable Boolean stale) {
+    static NodeInfo of(Node node, RestApiDependencies context, @Nullable Boolean stale) {
         if (node.isDevice()) {
             return ofDevice(node, context, stale);
         }
@@ -45,7 +45,7 @@ final class NodeInfoMapper {
         return NodeInfo.of(removed.node(), status, null, null, null, null);
     }
 
-    private static NodeInfo ofDevice(Node node, RestApiContext context, @Nullable Boolean stale) {
+    private static NodeInfo ofDevice(Node node, RestApiDependencies context, @Nullable Boolean stale) {
         Optional<NodePresenceTracker.DeviceSession> session = context.presence().deviceSession(node.id());
         Instant handshake = session.map(last -> last.handshake().truncatedTo(ChronoUnit.SECONDS))
                 .orElse(null);
@@ -72,7 +72,8 @@ final class NodeInfoMapper {
         return NodeInfo.of(node, effective, handshake, null, state, stale);
     }
 
-    private static NodeStatus describeStatus(Node node, RestApiContext context, Optional<LastHeartbeat> lastHeartbeat) {
+    private static NodeStatus describeStatus(
+            Node node, RestApiDependencies context, Optional<LastHeartbeat> lastHeartbeat) {
         NodePresenceTracker presence = context.presence();
         String status = status(node, presence);
         var recorded = node.status();

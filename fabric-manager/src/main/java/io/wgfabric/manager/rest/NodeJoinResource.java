@@ -15,12 +15,12 @@ import java.util.concurrent.CompletionStage;
 /** REST endpoint at which a node joins the cluster. */
 final class NodeJoinResource {
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
     private final AuthFilter auth;
     private final ManagerMetrics metrics;
 
-    NodeJoinResource(RestApiContext context, AsyncRestResponder support, AuthFilter auth, ManagerMetrics metrics) {
+    NodeJoinResource(RestApiDependencies context, AsyncRestResponder support, AuthFilter auth, ManagerMetrics metrics) {
         this.context = context;
         this.support = support;
         this.auth = auth;

@@ -5,11 +5,11 @@ import static io.wgfabric.manager.rest.routing.ProblemDetailsException.rateLimit
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.unavailable;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
@@ -66,12 +66,12 @@ final class NodeResource {
     private static final Set<Token.State> USABLE_TOKEN_STATES =
             EnumSet.of(Token.State.VALID, Token.State.NOT_YET_VALID);
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
     private final NetmapUpdateSender broadcaster;
     private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
 
-    NodeResource(RestApiContext context, AsyncRestResponder support, NetmapUpdateSender broadcaster) {
+    NodeResource(RestApiDependencies context, AsyncRestResponder support, NetmapUpdateSender broadcaster) {
         this.broadcaster = broadcaster;
         this.context = context;
         this.support = support;
@@ -91,7 +91,7 @@ final class NodeResource {
     /** One entry in the paginated list of nodes. Its row is built only if it is on the requested page. */
     private record ListEntry(NodeId id, Supplier<NodeInfo> row) {}
 
-    private Stream<ListEntry> listEntries(FabricView view, boolean includeRemoved) {
+    private Stream<ListEntry> listEntries(FabricStateView view, boolean includeRemoved) {
         Stream<ListEntry> members = view.nodes().stream().map(node -> new ListEntry(node.id(), () -> row(node, null)));
         if (!includeRemoved) {
             return members;
@@ -118,7 +118,7 @@ final class NodeResource {
 
     void netmap(RestExchange exchange) {
         exchange.markStale(support.isLeaderless());
-        FabricView view = context.fabric().view();
+        FabricStateView view = context.fabric().view();
         Optional<String> netmap = exchange.caller() instanceof ApiCaller.Member member
                 ? context.netmaps().signed(view, member.node().id())
                 : context.netmaps().signed(view);
@@ -202,8 +202,8 @@ final class NodeResource {
             throw invalid("field 'reason' is required to quarantine a node");
         }
         Long seconds = body.seconds();
-        if (seconds != null && (seconds < 1 || seconds > Limits.MAX_QUARANTINE_DURATION.toSeconds())) {
-            throw invalid("field 'seconds' must be between 1 and " + Limits.MAX_QUARANTINE_DURATION.toSeconds());
+        if (seconds != null && (seconds < 1 || seconds > ClusterLimits.MAX_QUARANTINE_DURATION.toSeconds())) {
+            throw invalid("field 'seconds' must be between 1 and " + ClusterLimits.MAX_QUARANTINE_DURATION.toSeconds());
         }
         Duration period = seconds == null ? null : Duration.ofSeconds(seconds);
         update(exchange, node -> new Command.QuarantineNode(node, reason, period));
@@ -271,11 +271,11 @@ final class NodeResource {
                     : support.readLatest().thenCompose(read -> revokeTokenOf(read.view(), node, caller.actor()));
             return revocation
                     .thenCompose(ignored -> context.fabric().submit(caller.actor(), requestId, remove))
-                    .thenApply(Outcome::orThrow);
+                    .thenApply(CommandOutcome::orThrow);
         }));
     }
 
-    private CompletionStage<Void> revokeTokenOf(FabricView view, NodeId node, Actor actor) {
+    private CompletionStage<Void> revokeTokenOf(FabricStateView view, NodeId node, Actor actor) {
         Optional<TokenId> usableToken = view.node(node)
                 .map(Node::token)
                 .flatMap(view::token)
@@ -287,7 +287,7 @@ final class NodeResource {
         }
         RequestId requestId = new RequestId("remove:" + node + ":" + usableToken.get());
         Command revoke = new Command.RevokeToken(usableToken.get(), false);
-        return context.fabric().submit(actor, requestId, revoke).thenAccept(Outcome::orThrow);
+        return context.fabric().submit(actor, requestId, revoke).thenAccept(CommandOutcome::orThrow);
     }
 
     /**
@@ -352,7 +352,7 @@ final class NodeResource {
         RequestId requestId = exchange.requestId();
         return node -> context.fabric()
                 .submit(exchange.actor(), requestId, command.apply(node))
-                .thenApply(Outcome::orThrow)
+                .thenApply(CommandOutcome::orThrow)
                 .thenApply(accepted -> node);
     }
 
@@ -372,14 +372,14 @@ final class NodeResource {
                         .thenApply(read -> find(read.view(), idOrName).id());
     }
 
-    static Node find(FabricView view, String idOrName) {
+    static Node find(FabricStateView view, String idOrName) {
         Optional<Node> node = NodeId.isValid(idOrName) ? view.node(new NodeId(idOrName)) : findByName(view, idOrName);
         return node.orElseThrow(() -> new CommandRejectedException(
                 new CommandRejection(CommandRejection.Reason.NODE_UNKNOWN, "node not found; see 'fabric node list'")));
     }
 
     /** Finds a removed node by ID or name. Returns the latest match, or empty if a current node has that name. */
-    private static Optional<RemovedNode> findRemoved(FabricView view, String idOrName) {
+    private static Optional<RemovedNode> findRemoved(FabricStateView view, String idOrName) {
         if (NodeId.isValid(idOrName)) {
             return view.removedNode(new NodeId(idOrName));
         }
@@ -390,7 +390,7 @@ final class NodeResource {
                         .reduce((older, newer) -> newer);
     }
 
-    private static Optional<Node> findByName(FabricView view, String idOrName) {
+    private static Optional<Node> findByName(FabricStateView view, String idOrName) {
         try {
             return view.node(new NodeName(idOrName));
         } catch (IllegalArgumentException e) {

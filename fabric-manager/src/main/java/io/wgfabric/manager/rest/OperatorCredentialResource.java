@@ -6,11 +6,11 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.CreateOperator;
 import io.wgfabric.api.Command.RevokeOperator;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.node.ManagerEndpoints;
@@ -35,10 +35,10 @@ import org.jspecify.annotations.Nullable;
 /** REST endpoints for operator credentials and the identity provider settings. */
 final class OperatorCredentialResource {
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
-    OperatorCredentialResource(RestApiContext context, AsyncRestResponder support) {
+    OperatorCredentialResource(RestApiDependencies context, AsyncRestResponder support) {
         this.context = context;
         this.support = support;
     }
@@ -57,9 +57,9 @@ final class OperatorCredentialResource {
 
     void revoke(RestExchange exchange) {
         RequestId requestId = exchange.requestId();
-        CompletionStage<Outcome> outcome = resolveId(exchange.pathParam("operator"))
+        CompletionStage<CommandOutcome> outcome = resolveId(exchange.pathParam("operator"))
                 .thenCompose(id -> context.fabric().submit(exchange.actor(), requestId, new RevokeOperator(id)));
-        support.respondNoContent(exchange, outcome.thenApply(Outcome::orThrow));
+        support.respondNoContent(exchange, outcome.thenApply(CommandOutcome::orThrow));
     }
 
     void showProvider(RestExchange exchange) {
@@ -92,7 +92,7 @@ final class OperatorCredentialResource {
                 : support.readLatest().thenApply(read -> findByName(read.view(), idOrName));
     }
 
-    private static OperatorId findByName(FabricView view, String name) {
+    private static OperatorId findByName(FabricStateView view, String name) {
         return view.operators().stream()
                 .filter(operator -> operator.name().equals(name))
                 .map(Operator::id)
@@ -101,7 +101,7 @@ final class OperatorCredentialResource {
                         Reason.OPERATOR_UNKNOWN, "operator not found; see 'fabric operator list'")));
     }
 
-    private CreateOperatorResponse createdResponse(Operator operator, FabricView view) {
+    private CreateOperatorResponse createdResponse(Operator operator, FabricStateView view) {
         ClusterKeyring keyring = context.keyring();
         return new CreateOperatorResponse(
                 operator.id(),

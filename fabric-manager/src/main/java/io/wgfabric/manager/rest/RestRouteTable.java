@@ -21,7 +21,7 @@ import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.core.wire.AddressAllocationInfo;
 import io.wgfabric.core.wire.AgentlessDeviceMessages;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.ApiResponses;
@@ -78,7 +78,7 @@ final class RestRouteTable {
     private final byte[] openApiDocument;
 
     RestRouteTable(
-            RestApiContext context,
+            RestApiDependencies context,
             AuthFilter auth,
             WebUiSessionStore sessionStore,
             OidcAuthenticator oidc,
@@ -384,15 +384,15 @@ final class RestRouteTable {
                 route(GET, "/v1/ipam/addresses", addresses::listAddresses, VIEWER, MANAGER)
                         .withSummary("Lists the addresses that are leased, reserved or in cool-down (recently"
                                 + " released and not yet reusable), in ascending order.")
-                        .returnsPage(AddressInfo.class),
+                        .returnsPage(AddressAllocationInfo.class),
                 route(POST, "/v1/ipam/reservations", addresses::reserve, OPERATOR, MANAGER)
                         .withSummary("Reserves an address for a node name.")
                         .accepts(ApiRequests.ReserveAddressRequest.class)
-                        .returns(201, AddressInfo.class),
+                        .returns(201, AddressAllocationInfo.class),
                 route(DELETE, "/v1/ipam/addresses/{address}", addresses::release, OPERATOR, MANAGER)
                         .withSummary("Removes the reservation of an address. If the address is not reserved,"
                                 + " ends its cool-down (the delay before a released address is reused).")
-                        .returns(AddressInfo.class),
+                        .returns(AddressAllocationInfo.class),
                 route(GET, "/v1/sign-in", sessions::signInOptions, ANYONE)
                         .withSummary("Returns the caller's session, if any, and the available identity provider.")
                         .query(

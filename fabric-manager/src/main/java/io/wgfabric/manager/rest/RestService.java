@@ -56,7 +56,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
 
     private static final Logger LOGGER = System.getLogger(RestService.class.getName());
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AuthFilter auth;
     private final OidcAuthenticator oidc;
     private final NetmapUpdateSender broadcaster;
@@ -65,7 +65,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     private final RequestRouter router;
 
     /** Creates the REST service. It subscribes to cluster state changes until it is closed. */
-    public RestService(RestApiContext context) {
+    public RestService(RestApiDependencies context) {
         this(
                 context,
                 NetmapUpdateSender.STALL_TIMEOUT,
@@ -73,7 +73,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
                 MAX_STREAMS);
     }
 
-    RestService(RestApiContext context, Duration stallTimeout, RateLimiter anonymousLimiter, int maxStreams) {
+    RestService(RestApiDependencies context, Duration stallTimeout, RateLimiter anonymousLimiter, int maxStreams) {
         this.context = context;
         ClusterTrustManager trust = new ClusterTrustManager(
                 context.keyring()::trustBundle, context.keyring().cluster(), identity -> true, context.clock());
@@ -87,7 +87,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
         router = new RequestRouter(routes.all());
     }
 
-    public RestApiContext context() {
+    public RestApiDependencies context() {
         return context;
     }
 

@@ -3,7 +3,7 @@ package io.wgfabric.manager.rest;
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.wire.ApiRequests.RetireKeyRequest;
@@ -17,17 +17,17 @@ import java.util.stream.Stream;
 /** REST endpoints for the keys that sign join tokens, netmaps and certificates. */
 final class SigningKeyResource {
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
-    SigningKeyResource(RestApiContext context, AsyncRestResponder support) {
+    SigningKeyResource(RestApiDependencies context, AsyncRestResponder support) {
         this.context = context;
         this.support = support;
     }
 
     void list(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
-            FabricView view = read.view();
+            FabricStateView view = read.view();
             Stream<SigningKeyType> keys =
                     Stream.of(SigningKeyType.values()).sorted(Comparator.comparing(SigningKeyType::text));
             return exchange.page(
@@ -59,7 +59,7 @@ final class SigningKeyResource {
         return validated(() -> SigningKeyType.parse(exchange.pathParam("key")));
     }
 
-    private SigningKeyInfo row(SigningKeyType key, SigningKeyVersions keys, FabricView view) {
+    private SigningKeyInfo row(SigningKeyType key, SigningKeyVersions keys, FabricStateView view) {
         Integer outdatedNodes = key == SigningKeyType.AUTHORITY ? countOutdatedNodes(keys.used(), view) : null;
         String state = keys.isStable() ? "at-rest" : keys.used() < keys.newest() ? "next-known" : "old-kept";
         return new SigningKeyInfo(
@@ -70,7 +70,7 @@ final class SigningKeyResource {
      * Counts the nodes that may still use a certificate from an old CA. Their heartbeats have not reported a
      * certificate from the active CA.
      */
-    private int countOutdatedNodes(Integer activeGeneration, FabricView view) {
+    private int countOutdatedNodes(Integer activeGeneration, FabricStateView view) {
         return (int) view.nodes().stream()
                 .filter(node -> !node.isDevice())
                 .map(node -> context.presence().last(node.id()))

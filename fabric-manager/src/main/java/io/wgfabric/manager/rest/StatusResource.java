@@ -6,7 +6,7 @@ import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
@@ -52,17 +52,17 @@ final class StatusResource {
 
     /** The hash of the replicated state at one version. Cached, because it is expensive to compute. */
     private record StateDigest(StateVersion version, String hex) {
-        static StateDigest of(FabricView view) {
+        static StateDigest of(FabricStateView view) {
             return new StateDigest(view.stateVersion(), view.digest().hex());
         }
     }
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
     private final AtomicBoolean digesting = new AtomicBoolean();
     private volatile @Nullable StateDigest latestDigest;
 
-    StatusResource(RestApiContext context, AsyncRestResponder support) {
+    StatusResource(RestApiDependencies context, AsyncRestResponder support) {
         this.context = context;
         this.support = support;
     }
@@ -79,7 +79,7 @@ final class StatusResource {
     }
 
     private StatusResponse toResponse(AsyncRestResponder.ReadResult read, boolean exact) {
-        FabricView view = read.view();
+        FabricStateView view = read.view();
         StateDigest digest = exact ? StateDigest.of(view) : digest(view);
         RaftMemberStatus log = logStatus();
         Cluster cluster = view.cluster().orElseThrow(() -> unavailable("cluster is not initialized yet"));
@@ -121,7 +121,7 @@ final class StatusResource {
         return member.equals(log.self()) ? context.self().text() : member;
     }
 
-    private Optional<Node> leader(FabricView view, RaftMemberStatus log) {
+    private Optional<Node> leader(FabricStateView view, RaftMemberStatus log) {
         return Optional.ofNullable(log.leader())
                 .map(member -> nodeId(member, log))
                 .filter(NodeId::isValid)
@@ -154,7 +154,7 @@ final class StatusResource {
         return member.equals(log.leader()) ? "leader" : "follower";
     }
 
-    static SortedMap<String, Integer> countByStatus(RestApiContext context, FabricView view) {
+    static SortedMap<String, Integer> countByStatus(RestApiDependencies context, FabricStateView view) {
         TreeMap<String, Integer> counts = new TreeMap<>(Map.of(
                 "online", 0, "suspect", 0, "offline", 0, NodeInfoMapper.PENDING, 0, NodeInfoMapper.QUARANTINED, 0));
         for (Node node : view.nodes()) {
@@ -168,9 +168,9 @@ final class StatusResource {
     }
 
     /** Returns the latest known hash of the replicated state. A large state is hashed in the background. */
-    private @Nullable StateDigest digest(FabricView view) {
+    private @Nullable StateDigest digest(FabricStateView view) {
         StateDigest cached = latestDigest;
-        FabricView comparable = context.fabric().digestView().orElse(null);
+        FabricStateView comparable = context.fabric().digestView().orElse(null);
         if (comparable == null || (cached != null && cached.version().equals(comparable.stateVersion()))) {
             return cached;
         }
@@ -222,7 +222,7 @@ final class StatusResource {
     }
 
     private SetTimeResponse toTimeResponse(Event.TimeSet event) {
-        FabricView view = context.fabric().view();
+        FabricStateView view = context.fabric().view();
         return new SetTimeResponse(
                 event.before(),
                 event.now(),
@@ -236,7 +236,7 @@ final class StatusResource {
         long after = exchange.numberParam("after", -1L, 0, Long.MAX_VALUE);
         boolean nodes = exchange.booleanParam("nodes");
         support.respondToRead(exchange, read -> {
-            FabricView view = read.view();
+            FabricStateView view = read.view();
             return audit(read, nodes ? view.routineAudit() : view.audit(), after, limit);
         });
     }
@@ -283,7 +283,7 @@ final class StatusResource {
         exchange.sendJson(200, new HealthResponse("ok"));
     }
 
-    private static ClusterTimeInfo time(FabricView view, ClusterClock clock) {
+    private static ClusterTimeInfo time(FabricStateView view, ClusterClock clock) {
         Instant clusterTime = clock.clusterTime().orElse(null);
         Duration offset = clock.skew().orElse(null);
         return new ClusterTimeInfo(
@@ -298,14 +298,14 @@ final class StatusResource {
     }
 
     /** Returns how far the state machine's clock is ahead of {@code clusterTime}. Zero if it is not, or if unknown. */
-    static Duration stateTimeSkew(FabricView view, @Nullable Instant clusterTime) {
+    static Duration stateTimeSkew(FabricStateView view, @Nullable Instant clusterTime) {
         return clusterTime == null || !view.time().isAfter(clusterTime)
                 ? Duration.ZERO
                 : Duration.between(clusterTime, view.time());
     }
 
     private static @Nullable String clockWarning(
-            FabricView view, @Nullable Instant clusterTime, @Nullable Duration offset) {
+            FabricStateView view, @Nullable Instant clusterTime, @Nullable Duration offset) {
         if (offset != null && offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
             return "this manager's clock is " + formatDuration(offset.abs())
                     + (offset.isNegative() ? " behind" : " ahead of")

@@ -32,14 +32,14 @@ import org.jspecify.annotations.Nullable;
 /** REST endpoints for web UI sign-in and sign-out. Users sign in with a credential, a link or the identity provider. */
 final class WebUiSessionResource {
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
     private final AuthFilter auth;
     private final WebUiSessionStore sessions;
     private final OidcAuthenticator oidc;
 
     WebUiSessionResource(
-            RestApiContext context,
+            RestApiDependencies context,
             AsyncRestResponder support,
             AuthFilter auth,
             WebUiSessionStore sessions,

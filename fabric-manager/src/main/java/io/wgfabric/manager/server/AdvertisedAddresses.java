@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.system.LogBackoff;
+import io.wgfabric.agent.system.LogMessageThrottle;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.ManagerEndpoints;
@@ -24,7 +24,7 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
 
     /** Resolves this manager's advertised host name. Retries until it succeeds, as DNS may start late. */
     static AdvertisedAddresses awaitResolvable(ServerSettings settings, int level, Consumer<String> progress) {
-        LogBackoff logBackoff = null;
+        LogMessageThrottle logBackoff = null;
         while (true) {
             try {
                 return of(settings, level);
@@ -33,7 +33,7 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
                     progress.accept("waiting for advertised host " + settings.advertise()
                             + " to resolve; to change it, use 'fabric server run --advertise HOST'");
                 }
-                logBackoff = logBackoff == null ? new LogBackoff(System.nanoTime()) : logBackoff;
+                logBackoff = logBackoff == null ? new LogMessageThrottle(System.nanoTime()) : logBackoff;
                 Sleeper.sleepMillis(RESOLVE_RETRY_MILLIS);
             }
         }

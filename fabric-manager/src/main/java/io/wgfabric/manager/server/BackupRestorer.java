@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -94,7 +94,7 @@ public final class BackupRestorer {
     }
 
     public BackupSummary summary() {
-        FabricView view = OfflineStateLoader.viewOf(state);
+        FabricStateView view = OfflineStateLoader.viewOf(state);
         return new BackupSummary(
                 header.cluster(),
                 header.epoch(),
@@ -125,7 +125,7 @@ public final class BackupRestorer {
         try {
             ClusterKeyring keyring =
                     ClusterKeyring.open(OfflineStateLoader.viewOf(state), sealer, environment.certificateLifetime());
-            FirstManagerBootstrap manager = FirstManagerBootstrap.prepare(keyring, environment.clock());
+            FirstManagerIdentity manager = FirstManagerIdentity.prepare(keyring, environment.clock());
             Path keyPath = directory.sealingKey(settings);
             SealingKeyFile keyFile = SealingKeyFile.create(keyPath, sealingKey, environment.passphrase());
             directory.markKeyFileCreated(keyPath);

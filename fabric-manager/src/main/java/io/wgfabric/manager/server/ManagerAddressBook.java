@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
@@ -42,7 +42,7 @@ final class ManagerAddressBook {
                 .forEach(member -> names.put(member.id().text(), member.name().text()));
     }
 
-    synchronized void update(FabricView view, RaftMemberStatus log) {
+    synchronized void update(FabricStateView view, RaftMemberStatus log) {
         Collection<Node> managers = view.managers();
         if (managers.isEmpty()) {
             return;

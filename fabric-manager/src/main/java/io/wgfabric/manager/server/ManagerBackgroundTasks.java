@@ -1,8 +1,8 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.system.LogBackoff;
+import io.wgfabric.agent.system.LogMessageThrottle;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
@@ -17,7 +17,7 @@ import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.InternalCommand.UpdateNode;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.manager.rest.RestApiContext;
+import io.wgfabric.manager.rest.RestApiDependencies;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -58,7 +58,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
 
     private static final Logger LOGGER = System.getLogger(ManagerBackgroundTasks.class.getName());
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final ServerSettings settings;
     private final ManagerAddressBook addressBook;
     private final SealingKeyUpdater sealingKeyUpdater;
@@ -83,14 +83,14 @@ final class ManagerBackgroundTasks implements AutoCloseable {
 
     private @Nullable Long removedAtNanos;
     private @Nullable Long leaderlessSinceNanos;
-    private LogBackoff logBackoff = new LogBackoff(0);
+    private LogMessageThrottle logBackoff = new LogMessageThrottle(0);
     private @Nullable ManagerRemovalDetector removalDetector;
 
     /**
      * Creates a manager's background tasks. The callbacks run if it is removed from the cluster or its replica halts.
      */
     ManagerBackgroundTasks(
-            RestApiContext context,
+            RestApiDependencies context,
             ServerSettings settings,
             AdvertisedAddresses advertised,
             ManagerAddressBook addressBook,
@@ -217,7 +217,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
             onHalt.run();
             return;
         }
-        FabricView view = context.fabric().view();
+        FabricStateView view = context.fabric().view();
         Optional<Node> node = view.node(context.self());
         if (node.isEmpty()) {
             stopOnceDemoted();
@@ -242,7 +242,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         Long since = leaderlessSinceNanos;
         if (since == null) {
             leaderlessSinceNanos = now;
-            logBackoff = new LogBackoff(now);
+            logBackoff = new LogMessageThrottle(now);
             return;
         }
         if (now - since < LEADERLESS_THRESHOLD.toNanos()) {
@@ -289,7 +289,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     }
 
     /** Saves the other managers' addresses to disk. After a restart, they are needed before the log is available. */
-    private void saveManagerAddresses(FabricView view) {
+    private void saveManagerAddresses(FabricStateView view) {
         addressBook.update(view, context.fabric().log().status());
         DataDirectory.ManagerAddresses latest = addressBook.knownAddresses();
         if (!latest.equals(savedAddresses)) {

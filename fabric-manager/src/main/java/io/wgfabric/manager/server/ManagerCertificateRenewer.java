@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.Certificates;
@@ -62,7 +62,7 @@ final class ManagerCertificateRenewer {
      * Renews this manager's certificate if needed. Also persists the trusted CAs. A failed write keeps the old
      * certificate.
      */
-    void renewIfNeeded(FabricView view, ClusterKeyring keyring) {
+    void renewIfNeeded(FabricStateView view, ClusterKeyring keyring) {
         try {
             credentials.updateTrustBundle(view);
             if (!credentials.trustBundle().equals(store.trustBundle())) {

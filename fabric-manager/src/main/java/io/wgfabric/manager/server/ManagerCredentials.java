@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
@@ -44,7 +44,7 @@ final class ManagerCredentials {
     }
 
     /** Updates the trusted CA certificates from the given cluster state. Cheap if the CAs are unchanged. */
-    void updateTrustBundle(FabricView view) {
+    void updateTrustBundle(FabricStateView view) {
         SigningKeyVersions keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
         if (view.cluster().isPresent() && !keys.equals(lastSigningKeys)) {
             trustIfNewer(TrustBundle.of(Netmap.caCertificates(view)));

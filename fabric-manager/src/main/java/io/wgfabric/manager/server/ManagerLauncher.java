@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlPlaneException;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -126,7 +126,7 @@ final class ManagerLauncher {
      * and identity.
      */
     static void joinInitial(
-            FirstManagerBootstrap manager,
+            FirstManagerIdentity manager,
             FabricStateReplica fabric,
             Actor actor,
             DataDirectory directory,
@@ -311,7 +311,7 @@ final class ManagerLauncher {
         SealingKeyUpdater sealingKeyUpdater = new SealingKeyUpdater(
                 keyFile, directory.identityStore().identity().node());
         return () -> {
-            FabricView view = fabric.view();
+            FabricStateView view = fabric.view();
             if (view.cluster().isEmpty()) {
                 return;
             }

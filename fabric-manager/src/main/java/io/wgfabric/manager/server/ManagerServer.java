@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.system.NetworkConfigException;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.net.Prefix;
@@ -22,7 +22,7 @@ import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.rest.ObservedPeerEndpoints;
-import io.wgfabric.manager.rest.RestApiContext;
+import io.wgfabric.manager.rest.RestApiDependencies;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.rest.auth.PermissiveClientTrustManager;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 public final class ManagerServer implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(ManagerServer.class.getName());
 
-    private final RestApiContext context;
+    private final RestApiDependencies context;
     private final ServerSettings settings;
     private final IdentityStore node;
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -60,7 +60,7 @@ public final class ManagerServer implements AutoCloseable {
     /** The resources to close, in reverse order of creation. */
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 
-    private ManagerServer(RestApiContext context, ServerSettings settings, IdentityStore node) {
+    private ManagerServer(RestApiDependencies context, ServerSettings settings, IdentityStore node) {
         this.context = context;
         this.settings = settings;
         this.node = node;
@@ -166,8 +166,8 @@ public final class ManagerServer implements AutoCloseable {
         RejectedRequestAggregator refusals = new RejectedRequestAggregator();
         NodePresenceTracker presence = new NodePresenceTracker(new MonotonicClock(environment.clock()));
         fabric.onDatagram(presence::onGossip);
-        Function<FabricView, Bytes> sealingKey = sealingKeyUpdater::keyFor;
-        RestApiContext context = new RestApiContext(
+        Function<FabricStateView, Bytes> sealingKey = sealingKeyUpdater::keyFor;
+        RestApiDependencies context = new RestApiDependencies(
                 fabric,
                 keyring,
                 new NodeJoinService(

@@ -4,7 +4,7 @@ import static io.wgfabric.manager.server.ConnectivityProbe.acceptsTcp;
 import static io.wgfabric.manager.server.ConnectivityProbe.isTrustedServer;
 import static java.util.concurrent.CompletableFuture.supplyAsync;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -81,7 +81,7 @@ public final class QuorumRecovery implements AutoCloseable {
     private final ManagerDependencies environment;
     private final ServerSettings settings;
     private final IdentityStore.Identity identity;
-    private final FabricView storedView;
+    private final FabricStateView storedView;
     private final RecoveryPlan plan;
 
     private QuorumRecovery(DataDirectory directory, ManagerDependencies environment) throws IOException {
@@ -122,7 +122,8 @@ public final class QuorumRecovery implements AutoCloseable {
                 identity.node().text());
     }
 
-    private static RecoveryPlan plan(EpochState epoch, FabricView view, NodeId self, boolean voter) throws IOException {
+    private static RecoveryPlan plan(EpochState epoch, FabricStateView view, NodeId self, boolean voter)
+            throws IOException {
         Node node = view.node(self)
                 .filter(candidate -> candidate.isManager() && candidate.isActive())
                 .orElseThrow(() -> new IOException("this node is not an active manager as of revision "

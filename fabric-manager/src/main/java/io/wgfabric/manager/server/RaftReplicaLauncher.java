@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import static java.util.Objects.requireNonNull;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.crypto.ClusterTrustManager;
@@ -70,7 +70,7 @@ final class RaftReplicaLauncher {
         return fabric;
     }
 
-    private void update(FabricStateReplica fabric, FabricView view) {
+    private void update(FabricStateReplica fabric, FabricStateView view) {
         authorizer.update(fabric.log(), view);
         credentials.updateTrustBundle(view);
         addressBook.update(view, fabric.log().status());

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.system.LogBackoff;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.agent.system.LogMessageThrottle;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.replica.FabricStateReplica;
@@ -71,14 +71,14 @@ final class ReplicaCatchUpWaiter {
     }
 
     private static boolean isMember(FabricStateReplica fabric, NodeId self) {
-        FabricView view = fabric.view();
+        FabricStateView view = fabric.view();
         return view.cluster().isPresent() && view.node(self).isPresent();
     }
 
     /** A wait condition that becomes true once a quorum read succeeds. Failed reads are retried. */
     private static final class QuorumReadCondition implements BooleanSupplier {
         private final FabricStateReplica fabric;
-        private CompletableFuture<FabricView> pendingRead;
+        private CompletableFuture<FabricStateView> pendingRead;
 
         QuorumReadCondition(FabricStateReplica fabric) {
             this.fabric = fabric;
@@ -104,7 +104,7 @@ final class ReplicaCatchUpWaiter {
             Supplier<String> message,
             Consumer<String> progress)
             throws IOException {
-        LogBackoff logBackoff = new LogBackoff(System.nanoTime());
+        LogMessageThrottle logBackoff = new LogMessageThrottle(System.nanoTime());
         long lastRenewalNanos = System.nanoTime();
         while (!condition.getAsBoolean()) {
             Throwable cause = fabric.haltCause();

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
     private volatile @Nullable ReplicatedLog log;
-    private volatile @Nullable FabricView view;
+    private volatile @Nullable FabricStateView view;
 
-    void update(ReplicatedLog newLog, FabricView newView) {
+    void update(ReplicatedLog newLog, FabricStateView newView) {
         log = newLog;
         view = newView;
     }
@@ -45,7 +45,7 @@ final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
      * a manager's underlay address, which may also lie inside a pool.
      */
     boolean isAllowedSource(InetAddress address) {
-        FabricView currentView = view;
+        FabricStateView currentView = view;
         Address source = Address.of(address.getAddress());
         return currentView == null
                 || currentView.node(source).filter(node -> !node.isManager()).isEmpty()
@@ -55,7 +55,7 @@ final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
     }
 
     private boolean isAllowed(NodeId manager) {
-        FabricView currentView = view;
+        FabricStateView currentView = view;
         Optional<Node> node = currentView == null ? Optional.empty() : currentView.node(manager);
         if (node.isPresent()) {
             return node.get().isManager() && node.get().isActive();
@@ -64,7 +64,7 @@ final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
     }
 
     /** Returns whether the local cluster state is known to be current. Only the Raft leader can know this. */
-    private boolean isUpToDate(@Nullable FabricView currentView) {
+    private boolean isUpToDate(@Nullable FabricStateView currentView) {
         ReplicatedLog currentLog = log;
         return currentView != null
                 && currentLog != null

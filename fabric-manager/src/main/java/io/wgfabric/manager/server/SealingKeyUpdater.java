@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.crypto.CryptoException;
@@ -37,7 +37,7 @@ final class SealingKeyUpdater {
      * @throws CryptoException if this manager cannot obtain the cluster's sealing key
      * @throws UncheckedIOException if the new key cannot be persisted
      */
-    synchronized Bytes keyFor(FabricView view) {
+    synchronized Bytes keyFor(FabricStateView view) {
         byte[] key = new byte[0];
         try {
             catchUp(view);
@@ -51,7 +51,7 @@ final class SealingKeyUpdater {
     }
 
     /** Installs the cluster's new secret encryption key after a rotation. A failure is logged once per rotation. */
-    synchronized void refresh(FabricView view) {
+    synchronized void refresh(FabricStateView view) {
         try {
             keyFor(view);
         } catch (CryptoException e) {
@@ -62,11 +62,11 @@ final class SealingKeyUpdater {
         }
     }
 
-    SecretCipher sealerFor(FabricView view) {
+    SecretCipher sealerFor(FabricStateView view) {
         return new SecretCipher(keyFor(view).toArray());
     }
 
-    private void catchUp(FabricView view) throws IOException {
+    private void catchUp(FabricStateView view) throws IOException {
         int latestGeneration = view.sealingKeyState().generation();
         if (latestGeneration <= generation) {
             return;
@@ -82,7 +82,7 @@ final class SealingKeyUpdater {
         }
     }
 
-    private void installWrappedKey(FabricView view) throws IOException {
+    private void installWrappedKey(FabricStateView view) throws IOException {
         byte[] newKey = SealingKeyRotation.unwrap(view, self, file.managerKey());
         if (newKey == null) {
             throw new CryptoException("cannot decrypt the cluster secrets:"

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.storage;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
@@ -72,7 +72,7 @@ public final class DataDirectory implements AutoCloseable {
         public static final ManagerAddresses NONE = new ManagerAddresses(List.of(), List.of());
 
         /** The maximum length of each stored list of manager addresses. It fits every host and port combination. */
-        private static final int MAX_ADDRESSES = Limits.MAX_MANAGERS * Limits.MAX_MANAGERS;
+        private static final int MAX_ADDRESSES = ClusterLimits.MAX_MANAGERS * ClusterLimits.MAX_MANAGERS;
 
         public static ManagerAddresses of(Collection<Node> managers, NodeId self) {
             return new ManagerAddresses(

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.storage;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.net.Address;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,7 +46,7 @@ public record HostPort(String host, int port) {
             return Arrays.stream(InetAddress.getAllByName(host))
                     .map(HostPort::withoutScope)
                     .distinct()
-                    .limit(Limits.MAX_ENDPOINTS)
+                    .limit(ClusterLimits.MAX_ENDPOINTS)
                     .toList();
         } catch (UnknownHostException e) {
             throw new IOException("cannot resolve host '" + host + "'; pass an IP address to --advertise", e);

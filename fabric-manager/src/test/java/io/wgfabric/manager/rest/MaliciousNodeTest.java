@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -54,7 +54,7 @@ class MaliciousNodeTest extends ManagerTestBase {
     void nodeCannotActOnOtherNodeByName() throws Exception {
         TestManager.JoinedNode attacker = manager.join("mine");
         TestManager.JoinedNode other = manager.join("other");
-        FabricView before = manager.view();
+        FabricStateView before = manager.view();
         int routes = 0;
         for (String route : OpenApiValidator.of(manager).routes()) {
             if (route.contains(" /v1/nodes/{id}")) {
@@ -76,7 +76,7 @@ class MaliciousNodeTest extends ManagerTestBase {
         TestManager.JoinedNode attacker = manager.join("mine");
         TestManager.JoinedNode other = manager.join("other");
         Actor self = new Actor(Actor.Kind.PEER, attacker.id().text(), "127.0.0.1");
-        FabricView before = manager.view();
+        FabricStateView before = manager.view();
         for (Command command : List.of(
                 new InternalCommand.UpdateNode(other.id(), TestManager.endpoints(), null),
                 new Command.RemoveNode(other.id(), "mine now"),
@@ -85,13 +85,13 @@ class MaliciousNodeTest extends ManagerTestBase {
                 new Command.RotateNodeKey(other.id()),
                 new InternalCommand.PublishKey(other.id(), InterfaceSlot.MAIN, TestManager.newKey()),
                 new Command.RevokeToken(TokenId.of(1), true))) {
-            Outcome outcome = manager.context
+            CommandOutcome outcome = manager.context
                     .fabric()
                     .submit(self, new RequestId(UUID.randomUUID().toString()), command)
                     .toCompletableFuture()
                     .join();
             assertTrue(
-                    outcome instanceof Outcome.Rejected rejected
+                    outcome instanceof CommandOutcome.Rejected rejected
                             && rejected.rejection().reason() == CommandRejection.Reason.NOT_ALLOWED,
                     command.toString());
         }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.core.crypto.OperatorCredential;
@@ -54,7 +54,7 @@ class NoDefaultSecretsTest {
         try (TestCluster cluster = new TestCluster(root)) {
             ManagerServer server = cluster.init("m1");
             data = cluster.dataDirectory("m1");
-            FabricView view = server.fabric().view();
+            FabricStateView view = server.fabric().view();
             secrets.put("id", view.cluster().orElseThrow().id().text());
             secrets.put(
                     "authority", view.cluster().orElseThrow().caCertificate().hex());

@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command.RevokeToken;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
@@ -172,7 +172,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
     }
 
     private List<AuditEntry> auditEntries(String action, String outcome) {
-        FabricView view = manager.view();
+        FabricStateView view = manager.view();
         return Stream.concat(view.audit().stream(), view.routineAudit().stream())
                 .filter(entry ->
                         entry.action().equals(action) && entry.outcome().equals(outcome))
@@ -184,9 +184,9 @@ class NodeJoinResourceTest extends ManagerTestBase {
     }
 
     private void assertRejected(String slug, int status, JoinRequest request) throws Exception {
-        FabricView before = manager.view();
+        FabricStateView before = manager.view();
         TestResponse response = postJoin(request);
-        FabricView after = manager.view();
+        FabricStateView after = manager.view();
 
         assertEquals(slug, response.slug());
         assertEquals(status, response.status());

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.wgfabric.api.Command.QuarantineNode;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.core.codec.Json;
@@ -110,10 +110,11 @@ class PresharedKeyApiTest extends ManagerTestBase {
 
     @Test
     void rejectsTooManyPairs() throws Exception {
-        List<PeerPair> maxPairs = Collections.nCopies(Limits.MAX_PSKS_PER_REQUEST, pairFromA(1, KEY_A));
+        List<PeerPair> maxPairs = Collections.nCopies(ClusterLimits.MAX_PSKS_PER_REQUEST, pairFromA(1, KEY_A));
         assertStatus(200, requestKeys(nodeA, maxPairs));
         assertStatus(
-                400, requestKeys(nodeA, Collections.nCopies(Limits.MAX_PSKS_PER_REQUEST + 1, pairFromA(1, KEY_A))));
+                400,
+                requestKeys(nodeA, Collections.nCopies(ClusterLimits.MAX_PSKS_PER_REQUEST + 1, pairFromA(1, KEY_A))));
     }
 
     @Test

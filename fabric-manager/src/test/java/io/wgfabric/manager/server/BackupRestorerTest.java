@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command.RemoveNode;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
@@ -71,7 +71,7 @@ class BackupRestorerTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
         TestPeer peer = cluster.joinPeer("peer", first);
-        FabricView backupView =
+        FabricStateView backupView =
                 second.fabric().freshView().toCompletableFuture().join();
         backup("m2");
         for (int i = 0; i < 5; i++) {
@@ -111,8 +111,8 @@ class BackupRestorerTest extends ClusterTestBase {
     /**
      * Asserts that the restored state matches the backup. The managers differ, and the restore adds two audit entries.
      */
-    private static void assertRestoredFrom(FabricState backup, FabricView restoredView) {
-        FabricView backupView = OfflineStateLoader.viewOf(backup);
+    private static void assertRestoredFrom(FabricState backup, FabricStateView restoredView) {
+        FabricStateView backupView = OfflineStateLoader.viewOf(backup);
         assertEquals(
                 backupView.nodes().stream().filter(node -> !node.isManager()).toList(),
                 restoredView.nodes().stream().filter(node -> !node.isManager()).toList());

@@ -3,9 +3,9 @@ package io.wgfabric.manager.rest;
 import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -76,7 +76,7 @@ final class TestManager implements AutoCloseable {
     final AdjustableClock clock = new AdjustableClock();
     private final Instant startedAt = clock.instant();
     final FaultInjectingLog log = new FaultInjectingLog(new InMemoryReplicatedLog());
-    final RestApiContext context;
+    final RestApiDependencies context;
     final SSLContext managerTls;
     final OperatorCredential operator = OperatorCredential.generate();
     private final ServerSettings settings = TestCluster.settings("m1");
@@ -106,7 +106,7 @@ final class TestManager implements AutoCloseable {
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RejectedRequestAggregator rejections = new RejectedRequestAggregator();
         NodePresenceTracker presence = new NodePresenceTracker(clock);
-        context = new RestApiContext(
+        context = new RestApiDependencies(
                 fabric,
                 keyring,
                 new NodeJoinService(
@@ -182,7 +182,7 @@ final class TestManager implements AutoCloseable {
         return new NetmapVerifier(context.keyring().cluster(), context.keyring()::trustBundle, clock);
     }
 
-    FabricView view() {
+    FabricStateView view() {
         return context.fabric().view();
     }
 
@@ -232,11 +232,11 @@ final class TestManager implements AutoCloseable {
         return new TestRestClient(port(), node.tls(), null);
     }
 
-    Outcome submit(Command command) {
+    CommandOutcome submit(Command command) {
         return submit(context.fabric(), command);
     }
 
-    private static Outcome submit(FabricStateReplica fabric, Command command) {
+    private static CommandOutcome submit(FabricStateReplica fabric, Command command) {
         return fabric.submit(Actor.system("test"), TestCluster.newRequestId(), command)
                 .toCompletableFuture()
                 .join()

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ public abstract class ClusterTestBase {
         cluster.close();
     }
 
-    protected static FabricView view(ManagerServer server) {
+    protected static FabricStateView view(ManagerServer server) {
         return server.fabric().view();
     }
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,7 +98,7 @@ class RequestFuzzTest {
                     : peer.id();
             FuzzedRequest request =
                     fuzzedRequest(random, manager, openApi, route, node, forOperators ? operator : peerClient);
-            FabricView before = manager.view();
+            FabricStateView before = manager.view();
             TestResponse response = request.send();
             String description =
                     "-Dfuzz.request=" + seed + ": " + request + ": " + response.status() + " " + response.body();
@@ -138,7 +138,7 @@ class RequestFuzzTest {
     }
 
     /** Asserts that the cluster state is unchanged. Audit records of rejected requests are ignored. */
-    private static void assertUnchanged(FabricView before, FabricView after, String description) {
+    private static void assertUnchanged(FabricStateView before, FabricStateView after, String description) {
         assertEquals(List.copyOf(before.nodes()), List.copyOf(after.nodes()), description);
         assertEquals(List.copyOf(before.tokens()), List.copyOf(after.tokens()), description);
         assertEquals(List.copyOf(before.operators()), List.copyOf(after.operators()), description);

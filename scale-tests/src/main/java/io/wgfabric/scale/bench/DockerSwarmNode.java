@@ -3,7 +3,7 @@ package io.wgfabric.scale.bench;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,11 +19,11 @@ final class DockerSwarmNode implements AutoCloseable {
 
     private static final int SWARM_PORT = 2377;
 
-    private final NamespaceHost host;
+    private final NamespaceTestHost host;
     private final Path socket;
     private final Process process;
 
-    private DockerSwarmNode(NamespaceHost host, Path socket, Process process) {
+    private DockerSwarmNode(NamespaceTestHost host, Path socket, Process process) {
         this.host = host;
         this.socket = socket;
         this.process = process;
@@ -39,7 +39,7 @@ final class DockerSwarmNode implements AutoCloseable {
      *
      * @param directory a directory with a short path, since socket paths are limited to 107 bytes (unix(7))
      */
-    static DockerSwarmNode start(NamespaceHost host, Path directory, Path log) throws IOException {
+    static DockerSwarmNode start(NamespaceTestHost host, Path directory, Path log) throws IOException {
         Path socket = directory.resolve("docker.sock");
         List<String> command = List.of(
                 "nsenter",

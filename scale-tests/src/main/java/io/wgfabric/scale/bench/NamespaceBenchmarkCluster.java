@@ -6,7 +6,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.netns.LinkFaultInjector;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.util.List;
 import java.util.Map;
 
@@ -22,7 +22,7 @@ final class NamespaceBenchmarkCluster {
     NamespaceBenchmarkCluster(BenchmarkCluster cluster) {
         this.cluster = cluster;
         size = cluster.clientAddresses().size();
-        NamespaceHost host = cluster.cluster.network().add("client", "10.77.9.9");
+        NamespaceTestHost host = cluster.cluster.network().add("client", "10.77.9.9");
         LinkFaultInjector.shortenTcpTimeout(host);
         probeLog = new WriteAvailabilityLogParser(host.logFile(), size);
         List<String> addresses = cluster.clientAddresses().stream()

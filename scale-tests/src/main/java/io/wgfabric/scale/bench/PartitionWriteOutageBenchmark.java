@@ -116,7 +116,7 @@ public final class PartitionWriteOutageBenchmark {
         String members = System.getProperty("bench.members", "3,5");
         List<Integer> sizes =
                 Arrays.stream(members.split(",", -1)).map(Integer::parseInt).toList();
-        try (BenchmarkRun run = BenchmarkRun.begin("pulls")) {
+        try (BenchmarkRun run = BenchmarkRun.begin("isolation")) {
             PartitionWriteOutageBenchmark benchmark = new PartitionWriteOutageBenchmark(run);
             for (int size : sizes) {
                 try (BenchmarkCluster fabric =

@@ -14,8 +14,8 @@ import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.machine.DebianPackageInstaller;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.netns.NamespaceHost;
 import io.wgfabric.simulation.netns.NamespaceNetwork;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +78,7 @@ public final class StartupLatencyBenchmark {
     private void measure(BenchmarkRun run, int rounds) throws IOException {
         Address target = fabric.manager().v4();
         JoinToken token = fabric.peerToken();
-        NamespaceHost lighthouse = network.add("l", "10.77.8.1");
+        NamespaceTestHost lighthouse = network.add("l", "10.77.8.1");
         runNebulaCert(lighthouse, directory(), "ca", "-name", "bench");
         startNebula(lighthouse, LIGHTHOUSE, lighthouse);
         for (int round = 0; round < rounds; round++) {
@@ -89,7 +89,7 @@ public final class StartupLatencyBenchmark {
             peer.host().powerOff();
             restartMillis.add(toMillis(
                     Durations.measure(peer::relaunch).plus(peer.machine().awaitPing(target))));
-            NamespaceHost nebulaHost = network.add("n" + round, "10.77.8." + (10 + round));
+            NamespaceTestHost nebulaHost = network.add("n" + round, "10.77.8." + (10 + round));
             Address address = Address.parse("192.168.88." + (10 + round));
             issueNebulaCertificate(nebulaHost, address);
             long startNanos = System.nanoTime();
@@ -127,7 +127,7 @@ public final class StartupLatencyBenchmark {
     }
 
     private DockerSwarmNode startSwarmNode(String name, String address) throws IOException {
-        NamespaceHost host = network.add(name, address);
+        NamespaceTestHost host = network.add(name, address);
         Path log = network.logDirectory().resolve(name + "-docker.log");
         return DockerSwarmNode.start(host, Files.createDirectories(directory().resolve(name)), log);
     }
@@ -148,15 +148,16 @@ public final class StartupLatencyBenchmark {
         return network.directory();
     }
 
-    private static void runNebulaCert(NamespaceHost host, Path directory, Object... arguments) {
+    private static void runNebulaCert(NamespaceTestHost host, Path directory, Object... arguments) {
         host.sh("cd $1; shift; nebula-cert \"$@\"", directory, List.of(arguments));
     }
 
-    private void issueNebulaCertificate(NamespaceHost host, Address address) {
+    private void issueNebulaCertificate(NamespaceTestHost host, Address address) {
         runNebulaCert(host, directory(), "sign", "-name", host, "-ip", address + "/24");
     }
 
-    private Process startNebula(NamespaceHost host, Address address, NamespaceHost lighthouse) throws IOException {
+    private Process startNebula(NamespaceTestHost host, Address address, NamespaceTestHost lighthouse)
+            throws IOException {
         boolean isLighthouse = host.name().equals(lighthouse.name());
         if (isLighthouse) {
             issueNebulaCertificate(host, address);

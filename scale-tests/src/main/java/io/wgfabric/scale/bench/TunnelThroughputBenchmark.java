@@ -8,8 +8,8 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.netns.NamespaceHost;
 import io.wgfabric.simulation.netns.NamespaceNetwork;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -96,7 +96,7 @@ public final class TunnelThroughputBenchmark {
         return String.format(Locale.ROOT, "%,.0f", bitsPerSecond / 1e6);
     }
 
-    static double measureBitsPerSecond(NamespaceHost from, Address to, int seconds) {
+    static double measureBitsPerSecond(NamespaceTestHost from, Address to, int seconds) {
         List<String> command = List.of("iperf3", "-J", "-c", to.toString(), "-t", Integer.toString(seconds));
         ExternalCommandRunner.Result result = from.run(TIMEOUT, Map.of(), command);
         if (!result.ok()) {
@@ -109,7 +109,8 @@ public final class TunnelThroughputBenchmark {
     }
 
     /** Configures a WireGuard tunnel between two hosts and returns the receiver's tunnel address. */
-    private static Address createManualTunnel(NamespaceNetwork network, NamespaceHost sender, NamespaceHost receiver) {
+    private static Address createManualTunnel(
+            NamespaceNetwork network, NamespaceTestHost sender, NamespaceTestHost receiver) {
         Address senderAddress = Address.parse("192.168.77.1");
         Address receiverAddress = Address.parse("192.168.77.2");
         String senderKey = createInterface(network, sender, senderAddress);
@@ -120,7 +121,7 @@ public final class TunnelThroughputBenchmark {
     }
 
     /** Creates a WireGuard interface on a host and returns its public key. */
-    private static String createInterface(NamespaceNetwork network, NamespaceHost host, Address address) {
+    private static String createInterface(NamespaceNetwork network, NamespaceTestHost host, Address address) {
         if (network.kernelHasWireGuard()) {
             host.runChecked("ip", "link", "add", MANUAL_INTERFACE, "type", "wireguard");
         } else {
@@ -137,7 +138,7 @@ public final class TunnelThroughputBenchmark {
                 .strip();
     }
 
-    private static void addPeer(NamespaceHost host, String publicKey, Address address, NamespaceHost peerHost) {
+    private static void addPeer(NamespaceTestHost host, String publicKey, Address address, NamespaceTestHost peerHost) {
         String endpoint = peerHost.address() + ":" + PORT;
         host.runChecked(
                 "wg", "set", MANUAL_INTERFACE, "peer", publicKey, "allowed-ips", address + "/32", "endpoint", endpoint);

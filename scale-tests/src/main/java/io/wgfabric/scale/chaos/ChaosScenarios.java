@@ -113,7 +113,7 @@ final class ChaosScenarios {
             harness.putMetric("managers", managers);
             harness.putMetric("rounds", roundSeconds.size());
             double meanSeconds = roundSeconds.stream().collect(Collectors.averagingDouble(Double::doubleValue));
-            harness.putMetric("secondsOfARound", meanSeconds);
+            harness.putMetric("secondsPerRound", meanSeconds);
             harness.report();
         }
     }
@@ -174,7 +174,7 @@ final class ChaosScenarios {
      * leader, without closing any connection.
      */
     static void isolateMembers(long seed) throws InterruptedException {
-        try (ChaosTestHarness harness = smallCluster("pulls", seed, Duration.ofMinutes(1))) {
+        try (ChaosTestHarness harness = smallCluster("isolation", seed, Duration.ofMinutes(1))) {
             List<FabricNode> hosts = harness.cluster.spareHosts();
             harness.start(SMALL_CLUSTER_SIZE, hosts, 2, () -> "");
             for (boolean onLeader : new boolean[] {false, true}) {
@@ -182,7 +182,7 @@ final class ChaosScenarios {
                 harness.outages.reset();
                 harness.cluster.linkFaults.setIsolated(victim.host(), true);
                 Await.sleep(ISOLATION_DURATION);
-                String metric = onLeader ? "leaderPulledOutageSeconds" : "followerPulledOutageSeconds";
+                String metric = onLeader ? "leaderIsolatedOutageSeconds" : "followerIsolatedOutageSeconds";
                 String condition = onLeader ? "the leader was isolated" : "a follower was isolated";
                 harness.putMetric(metric, checkOutage(harness, condition));
                 harness.cluster.linkFaults.setIsolated(victim.host(), false);

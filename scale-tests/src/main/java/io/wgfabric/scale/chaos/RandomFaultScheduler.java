@@ -36,24 +36,24 @@ final class RandomFaultScheduler {
         KILL_LEADER(true, false),
         PAUSE(true, false),
         PAUSE_LEADER(true, false),
-        PULL(true, false),
-        PULL_LEADER(true, false),
-        CUT_OFF(true, false),
-        CUT_OFF_LEADER(true, false),
-        CUT_OUTGOING(true, false),
-        CUT_INCOMING(true, false),
-        CUT_LINE(true, false),
-        CUT_LINE_FOR_LONG(true, false),
+        ISOLATE(true, false),
+        ISOLATE_LEADER(true, false),
+        PARTITION(true, false),
+        PARTITION_LEADER(true, false),
+        BLOCK_OUTGOING(true, false),
+        BLOCK_INCOMING(true, false),
+        BLOCK_LINK(true, false),
+        BLOCK_LINK_LONG(true, false),
         SLOW(false, false),
         CLOCK(false, false),
-        MOVE(true, false),
-        MOVE_ALL(true, true),
+        CHANGE_ADDRESS(true, false),
+        CHANGE_ALL_ADDRESSES(true, true),
         EMPTY_DISK(true, false),
         REPLACE(true, false),
         RESIZE(false, false),
         KILL_MAJORITY(true, true),
         PAUSE_MAJORITY(true, true),
-        CUT_MAJORITY(true, true);
+        PARTITION_MAJORITY(true, true);
 
         /** Whether this fault makes the affected managers unavailable. They then do not count toward the quorum. */
         final boolean takesVictimsDown;
@@ -136,7 +136,7 @@ final class RandomFaultScheduler {
 
     private void run() {
         // Start with an isolation fault, so that even the shortest run has one.
-        List<FaultType> pending = new ArrayList<>(List.of(FaultType.PULL));
+        List<FaultType> pending = new ArrayList<>(List.of(FaultType.ISOLATE));
         while (!stopped) {
             if (pending.isEmpty()) {
                 pending.addAll(List.of(FaultType.values()));
@@ -154,7 +154,7 @@ final class RandomFaultScheduler {
     }
 
     private boolean tryStartFault(FaultType type) {
-        boolean changesAddress = type == FaultType.MOVE || type == FaultType.MOVE_ALL;
+        boolean changesAddress = type == FaultType.CHANGE_ADDRESS || type == FaultType.CHANGE_ALL_ADDRESSES;
         if ((changesAddress && !FaultInjector.RARE_FAULTS)
                 || (type == FaultType.CLOCK && ClockSkewInjector.library().isEmpty())) {
             return true;
@@ -202,7 +202,7 @@ final class RandomFaultScheduler {
             }
             List<FabricNode> shuffled = new ArrayList<>(members);
             Collections.shuffle(shuffled, random);
-            int count = type == FaultType.MOVE_ALL
+            int count = type == FaultType.CHANGE_ALL_ADDRESSES
                     ? members.size()
                     : minority + 1 + random.nextInt(members.size() - minority);
             return new HashSet<>(shuffled.subList(0, count));
@@ -226,16 +226,16 @@ final class RandomFaultScheduler {
             switch (fault.type()) {
                 case KILL, KILL_LEADER, KILL_MAJORITY -> injector.kill(fault.victims(), faultRandom);
                 case PAUSE, PAUSE_LEADER, PAUSE_MAJORITY -> injector.pause(fault.victims(), faultRandom);
-                case PULL, PULL_LEADER -> injector.isolate(fault.victims(), faultRandom);
-                case CUT_OFF, CUT_OFF_LEADER, CUT_MAJORITY ->
+                case ISOLATE, ISOLATE_LEADER -> injector.isolate(fault.victims(), faultRandom);
+                case PARTITION, PARTITION_LEADER, PARTITION_MAJORITY ->
                     injector.partition(fault.victims(), members, true, true, faultRandom);
-                case CUT_OUTGOING -> injector.partition(fault.victims(), members, true, false, faultRandom);
-                case CUT_INCOMING -> injector.partition(fault.victims(), members, false, true, faultRandom);
-                case CUT_LINE -> injector.partitionPair(fault.victims(), members, false, faultRandom);
-                case CUT_LINE_FOR_LONG -> injector.partitionPair(fault.victims(), members, true, faultRandom);
+                case BLOCK_OUTGOING -> injector.partition(fault.victims(), members, true, false, faultRandom);
+                case BLOCK_INCOMING -> injector.partition(fault.victims(), members, false, true, faultRandom);
+                case BLOCK_LINK -> injector.partitionPair(fault.victims(), members, false, faultRandom);
+                case BLOCK_LINK_LONG -> injector.partitionPair(fault.victims(), members, true, faultRandom);
                 case SLOW -> injector.degradeNetwork(fault.victims(), faultRandom);
                 case CLOCK -> injector.skewClocks(fault.victims(), faultRandom);
-                case MOVE, MOVE_ALL -> injector.changeAddresses(fault.victims());
+                case CHANGE_ADDRESS, CHANGE_ALL_ADDRESSES -> injector.changeAddresses(fault.victims());
                 case EMPTY_DISK -> wipeDisks(fault.victims());
                 case REPLACE -> replace(fault.victims());
                 case RESIZE -> resize();

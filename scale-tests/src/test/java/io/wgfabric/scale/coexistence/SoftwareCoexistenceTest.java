@@ -16,7 +16,7 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -42,8 +42,8 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
 
     private static final int CLOSED_PORT = 5432;
 
-    private final NamespaceHost vpnServer = network.add("vpn", "192.0.2.50");
-    private final NamespaceHost web = network.add("web", "192.0.2.77");
+    private final NamespaceTestHost vpnServer = network.add("vpn", "192.0.2.50");
+    private final NamespaceTestHost web = network.add("web", "192.0.2.77");
     private final FabricNode observer;
 
     SoftwareCoexistenceTest() {
@@ -74,27 +74,27 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
     /**
      * Returns the third-party software to test. The default is all; {@code -Dneighbours=UFW,DOCKER} selects a subset.
      */
-    static Stream<ThirdPartySoftwareFixture> selectedSoftware() {
+    static Stream<OtherNetworkSoftware> selectedSoftware() {
         String selection = System.getProperty("neighbours");
         return selection == null
-                ? Stream.of(ThirdPartySoftwareFixture.values())
-                : Stream.of(selection.split(",", -1)).map(ThirdPartySoftwareFixture::valueOf);
+                ? Stream.of(OtherNetworkSoftware.values())
+                : Stream.of(selection.split(",", -1)).map(OtherNetworkSoftware::valueOf);
     }
 
     @ParameterizedTest
     @MethodSource("selectedSoftware")
-    void causesNoSilentOutageOrCleartextLeak(ThirdPartySoftwareFixture software) {
+    void causesNoSilentOutageOrCleartextLeak(OtherNetworkSoftware software) {
         software.programs()
                 .forEach(program ->
                         assertTrue(ExternalCommandRunner.isInstalled(program), program + " is not installed"));
         int index = cluster.peers().size();
-        NamespaceHost host = addHost("b" + index);
+        NamespaceTestHost host = addHost("b" + index);
         software.configFiles()
                 .forEach(configFile -> List.of(host, vpnServer).forEach(each -> each.copyEtcEntry(configFile)));
         FabricNode node = cluster.addPeer(host);
         Address printer = addHostBehind(node, "10.20." + index + ".5");
         advertiseAndApprove(node, Prefix.of(printer, 24));
-        Address secondAddress = software == ThirdPartySoftwareFixture.IPV6_OFF ? node.v4() : node.v6();
+        Address secondAddress = software == OtherNetworkSoftware.IPV6_OFF ? node.v4() : node.v6();
         assertTrue(
                 becomesReachable(node.v4(), secondAddress, printer),
                 "node and subnet must be reachable before the software starts");
@@ -195,11 +195,11 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
      * Returns the number of overlay packets that leaked unencrypted outside the WireGuard tunnels. Software that
      * reloads the whole ruleset deletes the host's counter, but not the one on the underlay network.
      */
-    private long cleartextPackets(NamespaceHost host) {
+    private long cleartextPackets(NamespaceTestHost host) {
         return network.backbone().countedPackets(CLEARTEXT_TABLE) + host.countedPackets(CLEARTEXT_TABLE);
     }
 
-    private static String doctorFindings(NamespaceHost host) {
+    private static String doctorFindings(NamespaceTestHost host) {
         return RestClient.parseJson(
                         host.runProgram(List.of("doctor", "-o", "json")).out())
                 .valueStream()

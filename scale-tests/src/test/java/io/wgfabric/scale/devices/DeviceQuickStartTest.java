@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,7 +19,7 @@ final class DeviceQuickStartTest extends NamespaceTestBase {
 
     @Test
     void deviceReachesManagerByName() {
-        NamespaceHost phone = addHost("phone");
+        NamespaceTestHost phone = addHost("phone");
         table.addRow(
                 "device add, wg-quick up", Durations.measure(() -> wgQuickUp(phone, addDevice(phone, "phone.conf"))));
         String ping = "mount --bind /run/resolv.conf /etc/resolv.conf; RES_OPTIONS=timeout:1 ping -c 1 -W 1 m1";

@@ -9,7 +9,7 @@ import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -41,8 +41,8 @@ final class GatewayFailoverTest extends NamespaceTestBase {
     private final FabricNode db = addPeer("db");
     private final FabricNode firstGateway = addHub("gw-1");
     private final FabricNode secondGateway = addHub("gw-2");
-    private final NamespaceHost oldServer = addHost("old");
-    private final List<NamespaceHost> devices =
+    private final NamespaceTestHost oldServer = addHost("old");
+    private final List<NamespaceTestHost> devices =
             IntStream.range(0, DEVICES).mapToObj(n -> addHost("phone-" + n)).toList();
 
     GatewayFailoverTest() {
@@ -77,7 +77,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
      * clients use the wg-easy format.
      */
     private String configureClient(int index, String serverKey) {
-        NamespaceHost device = devices.get(index);
+        NamespaceTestHost device = devices.get(index);
         String privateKey = device.sh("wg genkey");
         String pskLine = index % 2 == 0 ? "PresharedKey = " + device.sh("wg genpsk") + "\n" : "";
         String address = "10.8.0." + (index + 2);

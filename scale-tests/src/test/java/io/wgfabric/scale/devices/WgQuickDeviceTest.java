@@ -8,7 +8,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +27,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
 
     private final FabricNode db = addPeer("db");
     private final Address printer = addHostBehind(db, "10.3.1.2");
-    private final NamespaceHost phone = addHost("phone");
+    private final NamespaceTestHost phone = addHost("phone");
     private final Address phoneAddress;
     private final FabricNode gateway;
 
@@ -35,7 +35,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
         super(1, "scenario", "result");
         network.add("public", PUBLIC_DNS)
                 .sh("dnsmasq -R -h -u root -x /run/dnsmasq.pid --address=/www.example.org/192.0.2.80");
-        NamespaceHost host = addHost("gw");
+        NamespaceTestHost host = addHost("gw");
         host.installPackage("libc-bin");
         host.sh("echo nameserver $1 >/etc/resolv.conf", PUBLIC_DNS);
         gateway = cluster.addPeer(host);
@@ -49,7 +49,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
         phoneAddress = addressOf(phone);
     }
 
-    private void awaitReachesAll(NamespaceHost device) {
+    private void awaitReachesAll(NamespaceTestHost device) {
         FabricNode manager = cluster.manager();
         await(
                 device + " to reach all addresses",
@@ -75,10 +75,10 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     @Order(2)
     @Test
     void fullTunnelDeviceRoutesThroughGateway() {
-        NamespaceHost web = network.add("web", "192.0.2.80");
+        NamespaceTestHost web = network.add("web", "192.0.2.80");
         web.nft("table inet only { chain in { type filter hook input priority 0; ip saddr != " + gateway.address()
                 + " drop; }; }");
-        NamespaceHost laptop = addHost("laptop");
+        NamespaceTestHost laptop = addHost("laptop");
         assertFalse(laptop.reaches(web.address()));
         wgQuickUp(laptop, addDevice(laptop, "full.conf", "--use-exit-node"));
         laptop.awaitPing(web.address());
@@ -88,8 +88,8 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     @Order(3)
     @Test
     void subnetBehindDeviceIsReachableInBothTopologies() {
-        NamespaceHost router = addHost("shop");
-        NamespaceHost siteHost = network.addBehind(router, "till", "10.7.1.2");
+        NamespaceTestHost router = addHost("shop");
+        NamespaceTestHost siteHost = network.addBehind(router, "till", "10.7.1.2");
         wgQuickUp(router, addDevice(router, "shop.conf", "--route", "10.7.1.0/24"));
         for (String topology : List.of("mesh", "hub")) {
             cluster.runCliJson("mesh", "set", "--topology", topology);
@@ -141,7 +141,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
         Duration cutOff = await(
                 "the quarantined device to lose access", () -> !phone.reaches(gateway.v4()) && !phone.reaches(db.v4()));
         table.addRow("quarantined device loses access", cutOff);
-        NamespaceHost guest = addHost("guest");
+        NamespaceTestHost guest = addHost("guest");
         wgQuickUp(guest, addDevice(guest, "guest.conf", "--ttl", "20s"));
         table.addRow("first ping reply to a new device", guest.awaitPing(db.v4()));
         await("the device to expire", () -> !guest.reaches(db.v4()));

@@ -7,7 +7,7 @@ import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Collection;
@@ -68,7 +68,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
         network.add("public", PUBLIC_DNS).sh(startDnsmasq, "www.example.org", "192.0.2.80");
         db.host().sh(startDnsmasq, "wiki.corp.example", "10.3.1.80");
         RESOLVER_SETUP.forEach((resolver, script) -> {
-            NamespaceHost host = addHost("h" + nodes.size());
+            NamespaceTestHost host = addHost("h" + nodes.size());
             host.installPackage(resolver);
             host.sh(script, PUBLIC_DNS);
             await(

@@ -38,7 +38,7 @@ final class DocumentedCommandsTest {
         return root;
     }
 
-    private static List<String> parseErrors(DocumentedCommand mention) {
+    private static List<String> parseErrors(CliExampleFromDocs mention) {
         return PARSER.parseArgs(mention.arguments().toArray(String[]::new)).asCommandLineList().stream()
                 .flatMap(commandLine -> commandLine.getParseResult().errors().stream())
                 .filter(error -> isRelevant(error, mention))
@@ -47,15 +47,15 @@ final class DocumentedCommandsTest {
                 .toList();
     }
 
-    private static boolean isRelevant(Exception error, DocumentedCommand mention) {
+    private static boolean isRelevant(Exception error, CliExampleFromDocs mention) {
         if (error instanceof UnmatchedArgumentException unmatched) {
             // A placeholder stays unmatched if it cannot be converted, for example to an address.
-            return !unmatched.getUnmatched().stream().allMatch(DocumentedCommand::isPlaceholder);
+            return !unmatched.getUnmatched().stream().allMatch(CliExampleFromDocs::isPlaceholder);
         }
         return mention.complete() && (error instanceof MissingParameterException || !mention.hasPlaceholder());
     }
 
-    private static void assertAllParse(List<DocumentedCommand> mentions, int minCount) {
+    private static void assertAllParse(List<CliExampleFromDocs> mentions, int minCount) {
         assertTrue(mentions.size() >= minCount, "found only " + mentions.size() + " commands");
         Stream<String> errors = mentions.stream().flatMap(mention -> parseErrors(mention).stream());
         assertEquals("", String.join("\n", errors.toList()));
@@ -73,11 +73,12 @@ final class DocumentedCommandsTest {
 
     @Test
     void commandsInDocumentationParse() throws IOException {
-        List<DocumentedCommand> mentions = new ArrayList<>(DocumentedCommand.findInMarkdown(ROOT.resolve("README.md")));
+        List<CliExampleFromDocs> mentions =
+                new ArrayList<>(CliExampleFromDocs.findInMarkdown(ROOT.resolve("README.md")));
         for (Path file : Stream.concat(files("docs").stream(), files("deploy").stream())
                 .filter(DocumentedCommandsTest::isMarkdown)
                 .toList()) {
-            mentions.addAll(DocumentedCommand.findInMarkdown(file));
+            mentions.addAll(CliExampleFromDocs.findInMarkdown(file));
         }
         assertAllParse(mentions, 100);
     }
@@ -85,20 +86,20 @@ final class DocumentedCommandsTest {
     @Test
     void commandsInDeploymentFilesParse() throws IOException {
         Set<String> subcommands = RootCommand.commandLine().getSubcommands().keySet();
-        List<DocumentedCommand> mentions = new ArrayList<>();
+        List<CliExampleFromDocs> mentions = new ArrayList<>();
         for (Path file :
                 files("deploy").stream().filter(file -> !isMarkdown(file)).toList()) {
-            mentions.addAll(DocumentedCommand.findInScript(file, subcommands));
+            mentions.addAll(CliExampleFromDocs.findInScript(file, subcommands));
         }
         assertAllParse(mentions, 8);
     }
 
     @Test
     void helpExamplesParse() {
-        List<DocumentedCommand> mentions = new ArrayList<>();
+        List<CliExampleFromDocs> mentions = new ArrayList<>();
         for (CommandLine commandLine : withSubcommands(RootCommand.commandLine())) {
             for (String example : commandLine.getCommandSpec().usageMessage().footer()) {
-                mentions.addAll(DocumentedCommand.findIn(
+                mentions.addAll(CliExampleFromDocs.findIn(
                         "help for " + commandLine.getCommandSpec().qualifiedName(), example.replace("%%", "%"), true));
             }
         }
@@ -130,12 +131,13 @@ final class DocumentedCommandsTest {
                 "fabric token create --role worker",
                 "fabric token create",
                 "fabric node quarantine web-1 --reason lost laptop")) {
-            DocumentedCommand command =
-                    DocumentedCommand.findIn("here", invalid, true).get(0);
+            CliExampleFromDocs command =
+                    CliExampleFromDocs.findIn("here", invalid, true).get(0);
             assertFalse(parseErrors(command).isEmpty(), invalid);
         }
         String line = "# fabric node quarantine web-1 --reason \"lost; sold\"   # at once";
-        DocumentedCommand quoted = DocumentedCommand.findIn("here", line, true).get(0);
+        CliExampleFromDocs quoted =
+                CliExampleFromDocs.findIn("here", line, true).get(0);
         assertEquals(List.of("node", "quarantine", "web-1", "--reason", "lost; sold"), quoted.arguments());
     }
 }

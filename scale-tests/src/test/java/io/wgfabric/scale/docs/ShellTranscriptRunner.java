@@ -6,8 +6,8 @@ import io.wgfabric.scale.docs.TestHostShell.CommandOutput;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.netns.NamespaceHost;
 import io.wgfabric.simulation.netns.NamespaceNetwork;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,7 +98,7 @@ final class ShellTranscriptRunner implements AutoCloseable {
 
     /** Changes a host's IP address from 10.77.x.y to 10.78.x.y. */
     void changeAddress(String name) {
-        NamespaceHost host = terminal(name).host();
+        NamespaceTestHost host = terminal(name).host();
         network.changeAddress(host, Address.parse(host.address().toString().replace("10.77.", "10.78.")));
     }
 

@@ -4,7 +4,7 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -34,12 +34,12 @@ final class TestHostShell {
     private static final Pattern WAITING_PATTERN = Pattern.compile("(?m)^[Ww]aiting for .*\\n");
 
     private final String name;
-    private final NamespaceHost host;
+    private final NamespaceTestHost host;
     private final Path disk;
     private final Path sharedDirectory;
 
     /** Creates a shell on a test host. {@code sharedDirectory} holds files for all hosts, such as the launcher. */
-    TestHostShell(String name, NamespaceHost host, Path sharedDirectory) {
+    TestHostShell(String name, NamespaceTestHost host, Path sharedDirectory) {
         this.name = name;
         this.host = host;
         this.sharedDirectory = sharedDirectory;
@@ -69,7 +69,7 @@ final class TestHostShell {
         return CommandOutput.of(result.out() + result.err(), result.status());
     }
 
-    NamespaceHost host() {
+    NamespaceTestHost host() {
         return host;
     }
 

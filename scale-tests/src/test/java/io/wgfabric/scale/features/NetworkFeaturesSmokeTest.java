@@ -8,7 +8,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -45,7 +45,7 @@ final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
     }
 
     /** Starts a TCP server that replies with the client's source address. */
-    private void listen(NamespaceHost host, int port) {
+    private void listen(NamespaceTestHost host, int port) {
         Path log = cluster.logDirectory().resolve(host.name() + "-socat-" + port + ".log");
         List<String> command =
                 List.of("socat", "TCP4-LISTEN:" + port + ",fork,reuseaddr", "SYSTEM:echo $SOCAT_PEERADDR");
@@ -57,7 +57,7 @@ final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
 
     /** Adds a server that only the given node can reach. */
     private Address serverBehind(FabricNode router, String name, String address) {
-        NamespaceHost server = network.addBehind(router.host(), name, address);
+        NamespaceTestHost server = network.addBehind(router.host(), name, address);
         listen(server, HTTP);
         return server.address();
     }
@@ -164,7 +164,7 @@ final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
     @Order(5)
     @Test
     void spokesConnectThroughTheHub() {
-        NamespaceHost hub = cluster.manager().host();
+        NamespaceTestHost hub = cluster.manager().host();
         hub.nft(
                 "table inet lab-hub { chain count { type filter hook forward priority -10; tcp dport 5432 counter; }; }");
 

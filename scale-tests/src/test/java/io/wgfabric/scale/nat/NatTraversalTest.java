@@ -10,7 +10,7 @@ import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import io.wgfabric.simulation.netns.NatRouter;
 import io.wgfabric.simulation.netns.NatRouter.Mapping;
 import java.time.Duration;
@@ -48,8 +48,8 @@ final class NatTraversalTest extends NamespaceTestBase {
     }
 
     /** Adds a host behind a new NAT router, or with a public address if {@code mapping} is null. */
-    private NamespaceHost addSite(@Nullable Mapping mapping) {
-        NamespaceHost publicHost = addHost("r" + ++siteCount);
+    private NamespaceTestHost addSite(@Nullable Mapping mapping) {
+        NamespaceTestHost publicHost = addHost("r" + ++siteCount);
         if (mapping == null) {
             return publicHost;
         }
@@ -58,7 +58,7 @@ final class NatTraversalTest extends NamespaceTestBase {
     }
 
     /** Measures packet loss between two new peers while {@code event} runs. The second peer pings the first. */
-    private PingStats connectPair(String scenario, NamespaceHost first, NamespaceHost second, Runnable event) {
+    private PingStats connectPair(String scenario, NamespaceTestHost first, NamespaceTestHost second, Runnable event) {
         FabricNode firstPeer = cluster.addPeer(first);
         FabricNode secondPeer = cluster.addPeer(second);
         Duration firstReplyTime = second.awaitPing(firstPeer.v4());
@@ -128,7 +128,7 @@ final class NatTraversalTest extends NamespaceTestBase {
 
     @Test
     void recoversFromAddressChange() {
-        NamespaceHost roamingHost = addSite(null);
+        NamespaceTestHost roamingHost = addSite(null);
         Runnable move = disruptDirectPath(() -> network.changeAddress(roamingHost, Address.parse("203.0.113.1")));
         PingStats stats = connectPair("address change", addSite(null), roamingHost, move);
         checkLatency("address change", MAX_OUTAGE_SECONDS, stats.longestOutage());
@@ -147,8 +147,8 @@ final class NatTraversalTest extends NamespaceTestBase {
 
     @Test
     void bypassesSymmetricNatsOverIpv6() {
-        NamespaceHost first = addSite(DEPENDENT);
-        NamespaceHost second = addSite(DEPENDENT);
+        NamespaceTestHost first = addSite(DEPENDENT);
+        NamespaceTestHost second = addSite(DEPENDENT);
         network.addAddress(first, Address.parse("2001:db8:1::" + siteCount));
         network.addAddress(second, Address.parse("2001:db8:2::" + siteCount));
         PingStats stats = connectPair("symmetric, with IPv6", first, second, this::awaitDirect);

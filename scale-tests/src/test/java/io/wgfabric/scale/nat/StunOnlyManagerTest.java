@@ -4,7 +4,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import io.wgfabric.simulation.netns.NatRouter;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -25,7 +25,7 @@ final class StunOnlyManagerTest extends NamespaceTestBase {
         FabricNode manager = cluster.createNode(Role.MGMT);
         manager.launch(null, "--no-tunnel", "--stun-port", "3478");
         await("the manager to become ready", () -> manager.machine().output().contains("is up."));
-        NamespaceHost router = addHost("router");
+        NamespaceTestHost router = addHost("router");
         NatRouter.enable(router, NatRouter.Mapping.INDEPENDENT, 51_820);
         FabricNode natPeer = cluster.createNode(Role.PEER, network.addBehind(router, "hidden", "10.1.1.2"));
         natPeer.launch(cluster.peerToken());

@@ -9,7 +9,7 @@ import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ abstract class AbstractAddressChangeTest extends NamespaceTestBase {
     private static final String MANAGER_HOSTNAME = "managers.example";
 
     private final FabricNode manager = cluster.createNode(Role.MGMT);
-    private final List<NamespaceHost> hosts = List.of(manager.host(), addHost("a"), addHost("b"));
+    private final List<NamespaceTestHost> hosts = List.of(manager.host(), addHost("a"), addHost("b"));
     private final boolean useHostname;
     private int addressChanges;
 

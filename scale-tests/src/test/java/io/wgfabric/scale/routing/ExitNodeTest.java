@@ -10,7 +10,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -56,8 +56,8 @@ final class ExitNodeTest extends NamespaceTestBase {
             """;
 
     private final FabricNode exitNode = addPeer("x");
-    private final NamespaceHost web = network.addBehind(exitNode.host(), "web", WEB.toString());
-    private final NamespaceHost host = addHost("c");
+    private final NamespaceTestHost web = network.addBehind(exitNode.host(), "web", WEB.toString());
+    private final NamespaceTestHost host = addHost("c");
     private final String rulesBeforeJoin = routingRules();
     private final FabricNode peer;
     private final String rulesWithoutExitNode;

@@ -9,7 +9,7 @@ import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,7 +30,7 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
 
     private final FabricNode client = addPeer("client");
     private final List<FabricNode> routers = new ArrayList<>(List.of(addPeer("r1"), addPeer("r2")));
-    private final NamespaceHost lan = addHost("lan");
+    private final NamespaceTestHost lan = addHost("lan");
 
     SubnetRouterFailoverTest() {
         super(1, "active router", "rounds", "median outage", "max outage", "packets lost on recovery");

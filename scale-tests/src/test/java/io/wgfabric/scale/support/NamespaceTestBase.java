@@ -8,8 +8,8 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceHost;
 import io.wgfabric.simulation.netns.NamespaceNetwork;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +53,7 @@ public abstract class NamespaceTestBase {
     }
 
     /** Adds a host in 198.51.100.0/24, a subnet without managers. */
-    protected final NamespaceHost addHost(String name) {
+    protected final NamespaceTestHost addHost(String name) {
         return network.add(name, "198.51.100." + ++hostCount);
     }
 
@@ -66,7 +66,7 @@ public abstract class NamespaceTestBase {
      * that node.
      */
     protected final Address addHostBehind(FabricNode router, String address) {
-        NamespaceHost host = network.addBehind(router.host(), "behind" + ++hostCount, address);
+        NamespaceTestHost host = network.addBehind(router.host(), "behind" + ++hostCount, address);
         network.restrictToRouter(host);
         return host.address();
     }
@@ -99,7 +99,7 @@ public abstract class NamespaceTestBase {
     }
 
     /** Starts counting packets with overlay addresses that travel outside the WireGuard tunnels. */
-    protected final void installCleartextCounter(NamespaceHost host, FabricNode node) {
+    protected final void installCleartextCounter(NamespaceTestHost host, FabricNode node) {
         String hook = host == network.backbone() ? "prerouting priority -400" : "postrouting priority 400";
         host.nft("""
         table inet lab-clear {
@@ -116,7 +116,7 @@ public abstract class NamespaceTestBase {
     }
 
     /** Registers the host as an agentless WireGuard client and returns the path of its configuration file. */
-    protected final Path addDevice(NamespaceHost host, String file, String... options) {
+    protected final Path addDevice(NamespaceTestHost host, String file, String... options) {
         Path path = host.disk().resolve(file);
         cluster.manager().runCli("device", "add", host.name(), "--out", path, List.of(options));
         return path;
@@ -127,7 +127,7 @@ public abstract class NamespaceTestBase {
      * server. The older wireguard-go is preferred if installed because, like the kernel, it replies from the address
      * that a packet was sent to.
      */
-    protected static void wgQuickUp(NamespaceHost host, Path file) {
+    protected static void wgQuickUp(NamespaceTestHost host, Path file) {
         host.sh("""
                 mkdir -p /run/bin; echo '#!/bin/sh
                 [ $1 != -a ] || cat >/run/resolv.conf' >/run/bin/resolvconf; chmod +x /run/bin/resolvconf
@@ -136,7 +136,7 @@ public abstract class NamespaceTestBase {
                 """, file);
     }
 
-    protected final Address addressOf(NamespaceHost device) {
+    protected final Address addressOf(NamespaceTestHost device) {
         return Address.parse(cluster.runCliJson("node", "show", device.name())
                 .at("/addresses/0")
                 .asString());

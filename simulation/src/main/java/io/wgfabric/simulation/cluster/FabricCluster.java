@@ -11,11 +11,11 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.KernelLimitChecker;
-import io.wgfabric.simulation.machine.LocalMachine;
+import io.wgfabric.simulation.machine.LocalTestHost;
 import io.wgfabric.simulation.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.machine.TestMachine;
+import io.wgfabric.simulation.machine.TestHost;
 import io.wgfabric.simulation.machine.TestNetwork;
 import io.wgfabric.simulation.netns.NamespaceNetwork;
 import java.io.IOException;
@@ -75,7 +75,7 @@ public final class FabricCluster implements AutoCloseable {
         /**
          * Returns the command line that starts one instance of the application, given the addresses of all instances.
          */
-        List<String> command(LocalMachine self, List<Address> addresses);
+        List<String> command(LocalTestHost self, List<Address> addresses);
     }
 
     /** Configures and starts a {@link FabricCluster}. Not thread-safe. */
@@ -306,7 +306,7 @@ public final class FabricCluster implements AutoCloseable {
     }
 
     /** Creates a node on the given machine without starting it. The node has the same name as the machine. */
-    public FabricNode createNode(Role role, TestMachine machine) {
+    public FabricNode createNode(Role role, TestHost machine) {
         FabricNode node = new FabricNode(machine, role == Role.MGMT, config);
         nodes.add(node);
         nodes.sort(Comparator.comparing((FabricNode candidate) -> !candidate.isManager())
@@ -338,7 +338,7 @@ public final class FabricCluster implements AutoCloseable {
     }
 
     /** Adds a peer on the given machine and waits until it can ping a manager. */
-    public FabricNode addPeer(TestMachine machine) {
+    public FabricNode addPeer(TestHost machine) {
         FabricNode peer = start(createNode(Role.PEER, machine), peerToken(), List.of());
         machine.awaitPing(manager().v4());
         return peer;
@@ -434,12 +434,12 @@ public final class FabricCluster implements AutoCloseable {
     /** Returns a REST client authenticated as the cluster's first administrator. Not supported for containers. */
     public synchronized RestClient restClient() {
         if (restClient == null) {
-            LocalMachine first = node("m1").local();
+            LocalTestHost first = node("m1").local();
             Path credentialFile = TestFileUtils.write(
                     network.directory().resolve("operator.json"),
                     TestFileUtils.read(first.hostPath(first.dataDirectory().resolve("operator.json")), 0));
             restClient = new RestClient(
-                    (LocalMachine) network.add("client", Role.MGMT, MAX_NODES), credentialFile, this::managers);
+                    (LocalTestHost) network.add("client", Role.MGMT, MAX_NODES), credentialFile, this::managers);
         }
         return restClient;
     }

@@ -6,12 +6,12 @@ import io.wgfabric.manager.storage.ServerSettings;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.LocalMachine;
+import io.wgfabric.simulation.machine.LocalTestHost;
 import io.wgfabric.simulation.machine.ProcessResourceUsage;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.machine.TestMachine;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.machine.TestHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ public final class FabricNode {
                     // Restart messages of version 0.1.0, which the rolling upgrade test runs.
                     + "|serves again|starts again");
 
-    private final TestMachine machine;
+    private final TestHost machine;
     private final boolean manager;
     private final FabricCluster.Builder config;
     private volatile String name;
@@ -47,12 +47,12 @@ public final class FabricNode {
     private volatile Instant startTime = Instant.EPOCH;
     private volatile String timingsFile = "";
 
-    FabricNode(TestMachine machine, boolean manager, FabricCluster.Builder config) {
+    FabricNode(TestHost machine, boolean manager, FabricCluster.Builder config) {
         this.machine = machine;
         this.manager = manager;
         this.config = config;
         name = machine.name();
-        if (machine instanceof LocalMachine local && !isEmbedded()) {
+        if (machine instanceof LocalTestHost local && !isEmbedded()) {
             local.setCommand(
                     config.launcher == null
                             ? JavaCommandLineBuilder.fabric(config.jvmOptions)
@@ -68,18 +68,18 @@ public final class FabricNode {
         return manager;
     }
 
-    public TestMachine machine() {
+    public TestHost machine() {
         return machine;
     }
 
     /** Returns the test machine that runs this node as a child process. Throws if the node runs in a container. */
-    public LocalMachine local() {
-        return (LocalMachine) machine;
+    public LocalTestHost local() {
+        return (LocalTestHost) machine;
     }
 
     /** Returns the network namespace in which this node runs. Throws if the node does not run in one. */
-    public NamespaceHost host() {
-        return (NamespaceHost) machine;
+    public NamespaceTestHost host() {
+        return (NamespaceTestHost) machine;
     }
 
     /** Returns the node's underlay address. */

@@ -3,7 +3,7 @@ package io.wgfabric.simulation.cluster;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestMachine;
+import io.wgfabric.simulation.machine.TestHost;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -78,7 +78,7 @@ public record JoinTimings(Duration admitted, Duration handshake, Map<Address, Du
     }
 
     /** Starts a background script that times a node's join, and returns the path of its output file. */
-    static String startRecording(TestMachine machine, Collection<Address> targets) {
+    static String startRecording(TestHost machine, Collection<Address> targets) {
         String file = machine.newTempPath();
         machine.run(
                 ExternalCommandRunner.args("setsid", "-f", "sh", "-c", TIMING_SCRIPT, file, machine.pid(), targets));

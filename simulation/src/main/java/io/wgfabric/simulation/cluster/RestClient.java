@@ -2,10 +2,10 @@ package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.LocalMachine;
+import io.wgfabric.simulation.machine.LocalTestHost;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.netns.LinkFaultInjector;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -30,10 +30,10 @@ import tools.jackson.databind.JsonNode;
 public final class RestClient {
     private static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
-    /** The extra time added to each request timeout. It lets {@link TestNetworkRestProxy} report the result. */
+    /** The extra time added to each request timeout. It lets {@link RestRequestForwarder} report the result. */
     private static final long GRACE_MILLIS = 5_000;
 
-    /** A REST request that {@link TestNetworkRestProxy} sends to one manager. {@code key} is the idempotency key. */
+    /** A REST request that {@link RestRequestForwarder} sends to one manager. {@code key} is the idempotency key. */
     record Request(
             long id,
             String manager,
@@ -56,20 +56,20 @@ public final class RestClient {
     /** The result of a REST request. The status is 0 if no response was received. */
     public record Response(long id, Completion end, int status, String body) {}
 
-    private final LocalMachine machine;
+    private final LocalTestHost machine;
     private final Supplier<List<FabricNode>> managers;
     private final PrintStream out;
     private final AtomicLong requestIds = new AtomicLong();
     private final Map<Long, CompletableFuture<Response>> pending = new ConcurrentHashMap<>();
 
-    RestClient(LocalMachine machine, Path credentialFile, Supplier<List<FabricNode>> managers) {
+    RestClient(LocalTestHost machine, Path credentialFile, Supplier<List<FabricNode>> managers) {
         this.machine = machine;
         this.managers = managers;
-        if (machine instanceof NamespaceHost host) {
+        if (machine instanceof NamespaceTestHost host) {
             LinkFaultInjector.shortenTcpTimeout(host);
         }
         Process proxy =
-                machine.spawnPiped(JavaCommandLineBuilder.forMainClass(TestNetworkRestProxy.class, credentialFile));
+                machine.spawnPiped(JavaCommandLineBuilder.forMainClass(RestRequestForwarder.class, credentialFile));
         out = new PrintStream(proxy.getOutputStream(), true, StandardCharsets.UTF_8);
         Thread reader = new Thread(() -> readResponses(proxy), "rest-replies");
         reader.setDaemon(true);

@@ -5,7 +5,7 @@ import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.machine.TestMachine;
+import io.wgfabric.simulation.machine.TestHost;
 import io.wgfabric.simulation.machine.TestNetwork;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ public final class ContainerNetwork extends TestNetwork {
 
     private final String id = "wgfabric-" + ProcessHandle.current().pid() + "-" + COUNTER.incrementAndGet();
     private final DockerBridge underlay = DockerBridge.create(id, DockerEngine.labels(id));
-    private final List<DockerTestMachine> machines = new ArrayList<>();
+    private final List<ContainerTestHost> machines = new ArrayList<>();
     private final String tag;
     private final boolean privileged;
 
@@ -88,9 +88,9 @@ public final class ContainerNetwork extends TestNetwork {
     }
 
     @Override
-    public synchronized TestMachine add(String name, Role role, int number) {
+    public synchronized TestHost add(String name, Role role, int number) {
         requireOpen();
-        DockerTestMachine machine = new DockerTestMachine(this, name, role, address(underlay.subnet(), role, number));
+        ContainerTestHost machine = new ContainerTestHost(this, name, role, address(underlay.subnet(), role, number));
         machines.add(machine);
         return machine;
     }

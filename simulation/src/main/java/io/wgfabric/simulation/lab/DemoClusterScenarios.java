@@ -10,8 +10,8 @@ import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.PingStats;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestMachine;
-import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.machine.TestHost;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
@@ -257,9 +257,9 @@ public final class DemoClusterScenarios {
         try {
             return report.check(name, false, fabric.addPeer(token, List.of()) + " was allowed to join");
         } catch (NodeStartupException e) {
-            TestMachine machine = e.node().machine();
+            TestHost machine = e.node().machine();
             String output = String.join(" / ", e.node().tailOutput(2));
-            if (machine instanceof NamespaceHost host) {
+            if (machine instanceof NamespaceTestHost host) {
                 boolean clean = host.interfaces().size() == 2 && !Files.exists(host.dataDirectory());
                 String details = "expected no leftover network interface or data directory on " + host;
                 report.check("A node that fails to join cleans up its host", clean, details);

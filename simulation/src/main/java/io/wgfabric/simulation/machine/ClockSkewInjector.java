@@ -30,7 +30,7 @@ public final class ClockSkewInjector {
     }
 
     /** Makes the machine's main process load libfaketime, if available, the next time it starts. */
-    public static void install(LocalMachine machine) {
+    public static void install(LocalTestHost machine) {
         setOffset(machine, 0);
         // Stale shared memory of a killed process would prevent a new process with the same PID from starting.
         String script = "rm -f /dev/shm/faketime_shm_$$ /dev/shm/sem.faketime_sem_$$; exec env \"$@\"";
@@ -44,7 +44,7 @@ public final class ClockSkewInjector {
     }
 
     /** Sets the offset of a machine's wall clock. The offset may be negative and applies within a second. */
-    public static void setOffset(LocalMachine machine, long offsetSeconds) {
+    public static void setOffset(LocalTestHost machine, long offsetSeconds) {
         machine.logEvent("Clock offset set to " + offsetSeconds + " s");
         machine.sh("printf %+ds $2 >$1.next; mv $1.next $1.clock", machine.disk(), offsetSeconds);
     }

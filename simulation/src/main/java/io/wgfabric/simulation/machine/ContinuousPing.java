@@ -17,7 +17,7 @@ public final class ContinuousPing implements AutoCloseable {
 
     private static final String START_SCRIPT = "setsid fping -l -t 2000 -p $2 $3 >$1 2>&1 & echo $!";
 
-    private record Direction(TestMachine from, String file, String pid, Duration interval) {
+    private record Direction(TestHost from, String file, String pid, Duration interval) {
         PingStats stats() {
             return PingStats.parse(from.readFile(file), interval);
         }
@@ -30,7 +30,7 @@ public final class ContinuousPing implements AutoCloseable {
 
     private final List<Direction> directions = new ArrayList<>();
 
-    public ContinuousPing(TestMachine from, Address target, Duration interval) {
+    public ContinuousPing(TestHost from, Address target, Duration interval) {
         String file = from.newTempPath();
         directions.add(new Direction(from, file, from.sh(START_SCRIPT, file, interval.toMillis(), target), interval));
     }

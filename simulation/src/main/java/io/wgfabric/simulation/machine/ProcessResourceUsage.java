@@ -34,7 +34,7 @@ public record ProcessResourceUsage(String name, long residentKib, long anonymous
     /** The length of a clock tick. USER_HZ is 100 on every Linux platform that runs Java. */
     private static final long TICK_MILLIS = 10;
 
-    public static List<ProcessResourceUsage> collect(TestMachine machine) {
+    public static List<ProcessResourceUsage> collect(TestHost machine) {
         return parse(machine.sh(SCRIPT, machine.pid()));
     }
 

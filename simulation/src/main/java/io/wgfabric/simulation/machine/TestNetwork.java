@@ -33,8 +33,8 @@ public abstract class TestNetwork implements AutoCloseable {
         AtomicInteger lastHost = new AtomicInteger(ThreadLocalRandom.current().nextInt(250) << 8);
         TestNetwork network = new TestNetwork(logDirectory) {
             @Override
-            public TestMachine add(String name, Role role, int number) {
-                return new LocalMachine(this, name, subnet.at(lastHost.incrementAndGet()));
+            public TestHost add(String name, Role role, int number) {
+                return new LocalTestHost(this, name, subnet.at(lastHost.incrementAndGet()));
             }
         };
         network.closeOnShutdown();
@@ -45,7 +45,7 @@ public abstract class TestNetwork implements AutoCloseable {
      * Adds a machine for a node. {@code name} must be short and alphanumeric. {@code number} is the node's 1-based
      * index among the nodes with the same role.
      */
-    public abstract TestMachine add(String name, Role role, int number);
+    public abstract TestHost add(String name, Role role, int number);
 
     /** Returns a machine's address in the subnet. Managers start at .0.11 and peers at .1.1. */
     protected static Address address(Prefix subnet, Role role, int number) {

@@ -10,7 +10,7 @@ import java.util.Set;
  */
 public final class LinkFaultInjector {
     /** A one-way partition in which {@code to} receives no packets from {@code from}. */
-    public record BlockedLink(NamespaceHost from, NamespaceHost to) {}
+    public record BlockedLink(NamespaceTestHost from, NamespaceTestHost to) {}
 
     /** The nftables template that atomically replaces all of a host's packet-dropping rules. */
     private static final String RULES = """
@@ -27,16 +27,16 @@ public final class LinkFaultInjector {
             + " || tc qdisc replace dev eth0 root tbf rate 400kbit burst 16kb latency 400ms";
 
     private final Set<BlockedLink> blockedLinks = new HashSet<>();
-    private final Set<NamespaceHost> isolatedHosts = new HashSet<>();
-    private final Set<NamespaceHost> degradedHosts = new HashSet<>();
+    private final Set<NamespaceTestHost> isolatedHosts = new HashSet<>();
+    private final Set<NamespaceTestHost> degradedHosts = new HashSet<>();
 
     /** Limits a host's TCP send buffers to 64 KiB. Writes to a dead host then block after only a little data. */
-    public static void shrinkSendBuffers(NamespaceHost host) {
+    public static void shrinkSendBuffers(NamespaceTestHost host) {
         host.sh("echo 4096 16384 65536 >/proc/sys/net/ipv4/tcp_wmem");
     }
 
     /** Shortens a host's TCP retransmission timeout to about 3 s. This keeps long timeouts out of the measurements. */
-    public static void shortenTcpTimeout(NamespaceHost host) {
+    public static void shortenTcpTimeout(NamespaceTestHost host) {
         host.sh("echo 3 >/proc/sys/net/ipv4/tcp_retries2");
     }
 
@@ -44,7 +44,7 @@ public final class LinkFaultInjector {
      * Sets whether all traffic to and from a host is dropped. The host's link stays up, as if a cable behind its switch
      * were unplugged.
      */
-    public synchronized void setIsolated(NamespaceHost host, boolean isolated) {
+    public synchronized void setIsolated(NamespaceTestHost host, boolean isolated) {
         if (isolated ? isolatedHosts.add(host) : isolatedHosts.remove(host)) {
             apply(host);
         }
@@ -61,14 +61,14 @@ public final class LinkFaultInjector {
     }
 
     /** Sets whether a host's link has added latency and 8% packet loss. */
-    public synchronized void setDegraded(NamespaceHost host, boolean degraded) {
+    public synchronized void setDegraded(NamespaceTestHost host, boolean degraded) {
         if (degraded ? degradedHosts.add(host) : degradedHosts.remove(host)) {
             apply(host);
             host.sh(degraded ? DELAY_SCRIPT : "tc qdisc del dev eth0 root");
         }
     }
 
-    private void apply(NamespaceHost host) {
+    private void apply(NamespaceTestHost host) {
         StringBuilder inputRules = new StringBuilder(isolatedHosts.contains(host) ? "iifname eth0 drop; " : "");
         blockedLinks.stream()
                 .filter(link -> link.to() == host)

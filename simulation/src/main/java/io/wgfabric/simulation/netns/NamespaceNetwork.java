@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  *
  * <pre>{@code
  * try (NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.BRIDGE)) {
- *     NamespaceHost host = network.add("one", "10.77.0.1");
+ *     NamespaceTestHost host = network.add("one", "10.77.0.1");
  *     boolean reachable = host.reaches(network.add("two", "10.77.0.2").address());
  * }
  * }</pre>
@@ -53,19 +53,19 @@ public final class NamespaceNetwork extends TestNetwork {
     }
 
     /** The router's end of a host's veth pair. */
-    private record RouterPort(NamespaceHost router, String name) {}
+    private record RouterPort(NamespaceTestHost router, String name) {}
 
     private final TestNetworkNamePrefix id = TestNetworkNamePrefix.next();
     private final Topology topology;
-    private final NamespaceHost backbone;
-    private final Map<NamespaceHost, RouterPort> ports = new HashMap<>();
+    private final NamespaceTestHost backbone;
+    private final Map<NamespaceTestHost, RouterPort> ports = new HashMap<>();
 
     private NamespaceNetwork(Topology topology, Path logDirectory) {
         super(logDirectory);
         this.topology = topology;
         TestNetworkRegistry.add(id, directory());
         closeOnShutdown();
-        backbone = new NamespaceHost(this, "net", Address.parse("169.254.1.1"));
+        backbone = new NamespaceTestHost(this, "net", Address.parse("169.254.1.1"));
         backbone.sh("ip link set lo up");
         if (topology == Topology.BRIDGE) {
             backbone.sh("ip link add bridge up type bridge");
@@ -159,23 +159,23 @@ public final class NamespaceNetwork extends TestNetwork {
     }
 
     /** Returns the bridge or router host through which all traffic between the hosts passes. */
-    public NamespaceHost backbone() {
+    public NamespaceTestHost backbone() {
         return backbone;
     }
 
     @Override
-    public NamespaceHost add(String name, Role role, int number) {
+    public NamespaceTestHost add(String name, Role role, int number) {
         return add(name, address(SUBNET, role, number).toString());
     }
 
     /** Adds a host with an IPv4 address. With {@link Topology#BRIDGE}, all hosts must be in the same /16. */
-    public NamespaceHost add(String name, String address) {
+    public NamespaceTestHost add(String name, String address) {
         return addBehind(backbone, name, address);
     }
 
     /** Adds a host that is reachable only through the given router. {@link NatRouter} can enable NAT on the router. */
-    public NamespaceHost addBehind(NamespaceHost router, String name, String address) {
-        NamespaceHost host = connect(router, name, Address.parse(address));
+    public NamespaceTestHost addBehind(NamespaceTestHost router, String name, String address) {
+        NamespaceTestHost host = connect(router, name, Address.parse(address));
         // The kernel can take a second to detect the carrier and drops packets until then.
         Await.until(
                 "the link of " + host + " to come up",
@@ -183,9 +183,9 @@ public final class NamespaceNetwork extends TestNetwork {
         return host;
     }
 
-    private synchronized NamespaceHost connect(NamespaceHost router, String name, Address address) {
+    private synchronized NamespaceTestHost connect(NamespaceTestHost router, String name, Address address) {
         requireOpen();
-        NamespaceHost host = new NamespaceHost(this, name, address);
+        NamespaceTestHost host = new NamespaceTestHost(this, name, address);
         RouterPort port = new RouterPort(router, "v" + ports.size());
         ports.put(host, port);
         // Run this outside the hosts, because their private /run hides the namespace names.
@@ -197,11 +197,11 @@ public final class NamespaceNetwork extends TestNetwork {
     }
 
     /** Removes a host's default route. The host can then reply only to its router. */
-    public void restrictToRouter(NamespaceHost host) {
+    public void restrictToRouter(NamespaceTestHost host) {
         host.sh("ip route del default; ip route add $1 dev eth0", gateway(port(host), true));
     }
 
-    private synchronized RouterPort port(NamespaceHost host) {
+    private synchronized RouterPort port(NamespaceTestHost host) {
         return Objects.requireNonNull(ports.get(host), "host belongs to a different network");
     }
 
@@ -211,7 +211,7 @@ public final class NamespaceNetwork extends TestNetwork {
     }
 
     /** Adds an address to a host. IPv6 requires {@link Topology#ROUTED} and at most one intermediate router. */
-    public void addAddress(NamespaceHost host, Address address) {
+    public void addAddress(NamespaceTestHost host, Address address) {
         RouterPort port = port(host);
         if (topology == Topology.BRIDGE) {
             backbone.sh("ip link set $1 master bridge", port.name());
@@ -232,7 +232,7 @@ public final class NamespaceNetwork extends TestNetwork {
      * Sets up routing between a host and its router. The router gets a route to the address, and the host gets a
      * default route.
      */
-    private void addRoutes(NamespaceHost host, Address address) {
+    private void addRoutes(NamespaceTestHost host, Address address) {
         RouterPort port = port(host);
         String gateway = gateway(port, address.isV4());
         String script =
@@ -242,7 +242,7 @@ public final class NamespaceNetwork extends TestNetwork {
     }
 
     /** Replaces a host's address abruptly and without notification, like a DHCP lease change. */
-    public void changeAddress(NamespaceHost host, Address newAddress) {
+    public void changeAddress(NamespaceTestHost host, Address newAddress) {
         if (topology == Topology.BRIDGE) {
             // Remove the old address first, because Linux deletes secondary addresses together with the primary one.
             host.sh("ip addr del $1/16 dev eth0", host.address());

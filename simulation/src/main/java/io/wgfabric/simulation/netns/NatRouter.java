@@ -37,17 +37,17 @@ public final class NatRouter {
             }
             """;
 
-    private final NamespaceHost router;
+    private final NamespaceTestHost router;
     private final int port;
     private int portOffset;
 
-    private NatRouter(NamespaceHost router, int port) {
+    private NatRouter(NamespaceTestHost router, int port) {
         this.router = router;
         this.port = port;
     }
 
     /** Enables NAT on a router. The UDP port under test initially maps to the same external port. */
-    public static NatRouter enable(NamespaceHost router, Mapping mapping, int port) {
+    public static NatRouter enable(NamespaceTestHost router, Mapping mapping, int port) {
         NatRouter nat = new NatRouter(router, port);
         nat.applyRules(mapping);
         return nat;

@@ -38,12 +38,12 @@ final class NamespaceTestNetworkTest {
         Path directory;
         String id;
         Process sleeper;
-        NamespaceHost removedHost;
+        NamespaceTestHost removedHost;
         try (NamespaceNetwork network = NamespaceNetwork.open(topology)) {
             id = network.id();
             directory = network.directory();
-            NamespaceHost one = network.add("one", ONE.toString());
-            NamespaceHost two = network.add("two", TWO.toString());
+            NamespaceTestHost one = network.add("one", ONE.toString());
+            NamespaceTestHost two = network.add("two", TWO.toString());
 
             assertEquals(Set.of(UNASSIGNED), one.unreachable(List.of(TWO, UNASSIGNED)));
             assertEquals(Set.of(), two.unreachable(List.of(ONE)));
@@ -61,7 +61,7 @@ final class NamespaceTestNetworkTest {
         assertTrue(NetworkNamespaceManager.list().stream().noneMatch(name -> name.startsWith(id)));
     }
 
-    private static List<Address> addressesOf(NamespaceHost host, String name) {
+    private static List<Address> addressesOf(NamespaceTestHost host, String name) {
         return host.interfaces().stream()
                 .filter(iface -> iface.name().equals(name))
                 .flatMap(iface -> iface.addresses().stream())
@@ -71,8 +71,8 @@ final class NamespaceTestNetworkTest {
     @Test
     void eachHostHasPrivateSocketDirectory() {
         try (NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.BRIDGE)) {
-            NamespaceHost one = network.add("one", ONE.toString());
-            NamespaceHost two = network.add("two", TWO.toString());
+            NamespaceTestHost one = network.add("one", ONE.toString());
+            NamespaceTestHost two = network.add("two", TWO.toString());
 
             one.runChecked("touch", "/run/wireguard/wgf0.sock");
 
@@ -87,8 +87,8 @@ final class NamespaceTestNetworkTest {
     @Test
     void pingStreamCountsPacketsLostDuringOutage() {
         try (NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.BRIDGE)) {
-            NamespaceHost one = network.add("one", ONE.toString());
-            NamespaceHost two = network.add("two", TWO.toString());
+            NamespaceTestHost one = network.add("one", ONE.toString());
+            NamespaceTestHost two = network.add("two", TWO.toString());
             one.awaitPing(TWO);
             try (ContinuousPing pings = new ContinuousPing(one, TWO, Duration.ofMillis(10))) {
                 pings.awaitReplies(10);
@@ -103,7 +103,7 @@ final class NamespaceTestNetworkTest {
         }
     }
 
-    private static void setPingReplies(NamespaceHost host, boolean enabled) {
+    private static void setPingReplies(NamespaceTestHost host, boolean enabled) {
         host.runChecked("sh", "-c", "echo " + (enabled ? 0 : 1) + " >/proc/sys/net/ipv4/icmp_echo_ignore_all");
     }
 

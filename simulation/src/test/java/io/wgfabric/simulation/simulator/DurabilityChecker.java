@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.simulator;
 
 import io.wgfabric.jgroups.raft.PersistentRaftState;
-import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.raft.RaftStepOutput;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.util.Arrays;
@@ -56,7 +56,7 @@ final class DurabilityChecker {
         return index <= snapshotIndex || (index <= lastIndex && terms[(int) index] == entryTerm);
     }
 
-    void recordHardState(RaftEffects.@Nullable HardState state) {
+    void recordHardState(RaftStepOutput.@Nullable HardState state) {
         if (state != null) {
             term = state.term();
             vote = state.vote();
@@ -69,7 +69,7 @@ final class DurabilityChecker {
         return probation;
     }
 
-    void install(RaftEffects.@Nullable SnapshotInstall install) {
+    void install(RaftStepOutput.@Nullable SnapshotInstall install) {
         if (install != null) {
             install(install.meta());
         }
@@ -123,7 +123,7 @@ final class DurabilityChecker {
      *
      * @return a checker that starts from the recovered state
      */
-    DurabilityChecker verifyRestored(String member, PersistentRaftState restored, @Nullable RaftEffects inFlight) {
+    DurabilityChecker verifyRestored(String member, PersistentRaftState restored, @Nullable RaftStepOutput inFlight) {
         DurabilityChecker expected = new DurabilityChecker(this);
         boolean matches = expected.matches(restored);
         if (inFlight != null && !matches) {

@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.raft.RaftStepOutput;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.SnapshotStore;
@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 /**
  * Checks that the write-ahead log survives a power failure on a real file system. After each acknowledged write, it
  * copies the underlying block device, mounts the copy and reads it. Requires root with permission to mount. Like
- * {@link RandomSeedFailureSearch}, it is instantiated reflectively.
+ * {@link SimulationSeedSearcher}, it is instantiated reflectively.
  */
 public final class PowerFailureChecker implements Function<long[], String> {
     private static final long DEVICE_BYTES = 32L << 20;
@@ -77,7 +77,7 @@ public final class PowerFailureChecker implements Function<long[], String> {
         ExternalCommandRunner.runChecked("mkfs.ext4", "-q", device.toString());
         try (LoopMount disk = LoopMount.of(device, directory.resolve("disk"));
                 WriteAheadLog wal = disk.open()) {
-            wal.saveHardState(new RaftEffects.HardState(7, "b"));
+            wal.saveHardState(new RaftStepOutput.HardState(7, "b"));
             String failure = checkDurable(
                     "the vote",
                     directory,

@@ -3,7 +3,7 @@ package io.wgfabric.simulation.simulator;
 import static io.wgfabric.simulation.simulator.InvariantViolationException.check;
 
 import io.wgfabric.jgroups.raft.RaftEntry;
-import io.wgfabric.jgroups.stack.PendingLeaderRequest;
+import io.wgfabric.jgroups.stack.PendingRaftQuery;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -84,7 +84,7 @@ final class SimulatedClients {
         long minIndex = cluster.raftChecker.commitIndex();
         long minRevision = cluster.workload.acknowledgedRevision();
         CompletableFuture<Void> unused = process.requests
-                .query(PendingLeaderRequest.Kind.READ, "", TIMEOUT)
+                .query(PendingRaftQuery.Kind.READ, "", TIMEOUT)
                 .thenRun(() -> {
                     long applied = process.applier.appliedIndex();
                     long observedRevision = process.replica.state().revision().number();
@@ -105,7 +105,7 @@ final class SimulatedClients {
                         + " was already committed");
     }
 
-    void changeMembership(SimulatedProcess process, PendingLeaderRequest.Kind kind, String memberId) {
+    void changeMembership(SimulatedProcess process, PendingRaftQuery.Kind kind, String memberId) {
         CompletableFuture<Void> unused =
                 process.requests.query(kind, memberId, TIMEOUT).thenRun(() -> changes++);
     }

@@ -2,10 +2,10 @@ package io.wgfabric.simulation.simulator;
 
 import io.wgfabric.jgroups.raft.PersistentRaftState;
 import io.wgfabric.jgroups.raft.RaftCore;
-import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.RaftMessage;
+import io.wgfabric.jgroups.raft.RaftStepOutput;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.stack.FrameSender;
@@ -62,7 +62,7 @@ final class SimulatedProcess implements RaftIoExecutor.Callbacks, FrameSender {
         wal = WriteAheadLog.open(member.disk(), "world/" + member.id(), cluster.profile.segmentBytes());
         if (member.shouldBootstrap() && wal.isNew()) {
             wal.append(List.of(RaftEntry.configuration(1, 1, cluster.initialVoters)), 1);
-            wal.saveHardState(new RaftEffects.HardState(1, null));
+            wal.saveHardState(new RaftStepOutput.HardState(1, null));
         }
         PersistentRaftState restored = wal.persistentState();
         member.verifyRestored(restored);
@@ -94,7 +94,7 @@ final class SimulatedProcess implements RaftIoExecutor.Callbacks, FrameSender {
     }
 
     private void replay() throws IOException {
-        RaftEffects effects = core.step(member.now(), List.of());
+        RaftStepOutput effects = core.step(member.now(), List.of());
         checkStep(effects);
         applier.apply(List.copyOf(effects.committed()));
         effects.committed().clear();
@@ -145,7 +145,7 @@ final class SimulatedProcess implements RaftIoExecutor.Callbacks, FrameSender {
     void step() throws IOException {
         List<RaftEvent> batch = new ArrayList<>();
         mailbox.drainTo(batch);
-        RaftEffects effects = core.step(member.now(), batch);
+        RaftStepOutput effects = core.step(member.now(), batch);
         checkStep(effects);
         long written = executeEffects(effects);
         while (written > 0) {
@@ -176,7 +176,7 @@ final class SimulatedProcess implements RaftIoExecutor.Callbacks, FrameSender {
     }
 
     @SuppressWarnings("ReferenceEquality") // an identical object was already checked
-    private long executeEffects(RaftEffects effects) throws IOException {
+    private long executeEffects(RaftStepOutput effects) throws IOException {
         member.setInFlightEffects(effects);
         sentCount = 0;
         long written = runner.execute(effects, core.commitIndex());
@@ -208,7 +208,7 @@ final class SimulatedProcess implements RaftIoExecutor.Callbacks, FrameSender {
     }
 
     /** Marks the pending Raft log writes as durable. The member is about to acknowledge them to others. */
-    private void recordDurable(RaftEffects effects) {
+    private void recordDurable(RaftStepOutput effects) {
         if (sentCount < Integer.MAX_VALUE) {
             sentCount = Integer.MAX_VALUE;
             member.durable().install(effects.install());
@@ -218,7 +218,7 @@ final class SimulatedProcess implements RaftIoExecutor.Callbacks, FrameSender {
     }
 
     /** Checks Raft's invariants after one step of this member. Runs before other members see the effects. */
-    private void checkStep(RaftEffects effects) {
+    private void checkStep(RaftStepOutput effects) {
         RaftSafetyChecker checker = cluster.raftChecker;
         boolean isLeader = core.role() == RaftCore.Role.LEADER;
         if (core.term() < checkedTerm || core.commitIndex() < checkedCommit) {
@@ -247,7 +247,7 @@ final class SimulatedProcess implements RaftIoExecutor.Callbacks, FrameSender {
         wasLeader = isLeader;
     }
 
-    private void checkCommit(RaftEffects effects, boolean asLeader) {
+    private void checkCommit(RaftStepOutput effects, boolean asLeader) {
         RaftSafetyChecker checker = cluster.raftChecker;
         if (asLeader && core.commitIndex() > checker.commitIndex()) {
             if (core.termAt(core.commitIndex()) != core.term()) {
@@ -277,7 +277,7 @@ final class SimulatedProcess implements RaftIoExecutor.Callbacks, FrameSender {
     @Override
     public void send(String to, RaftMessage message) {
         reportElection();
-        RaftEffects effects = member.inFlightEffects();
+        RaftStepOutput effects = member.inFlightEffects();
         if (effects != null && sentCount++ == effects.earlyMessages().size()) {
             recordDurable(effects);
         }
@@ -318,12 +318,12 @@ final class SimulatedProcess implements RaftIoExecutor.Callbacks, FrameSender {
     }
 
     @Override
-    public void onProposalRejected(RaftEffects.RejectedProposal refused) {
+    public void onProposalRejected(RaftStepOutput.RejectedProposal refused) {
         requests.onRejected(refused);
     }
 
     @Override
-    public void onQueryResult(RaftEffects.QueryResult response) {
+    public void onQueryResult(RaftStepOutput.QueryResult response) {
         requests.onQueryResult(response);
     }
 

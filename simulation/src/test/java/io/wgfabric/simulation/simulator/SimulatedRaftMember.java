@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.simulator;
 
 import io.wgfabric.jgroups.raft.PersistentRaftState;
-import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftStepOutput;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class SimulatedRaftMember {
     private String voterId;
 
     private @Nullable SimulatedProcess process;
-    private @Nullable RaftEffects inFlightEffects;
+    private @Nullable RaftStepOutput inFlightEffects;
     private boolean wasStarted;
     private boolean lost;
     private int startCount;
@@ -112,11 +112,11 @@ final class SimulatedRaftMember {
         return process != null;
     }
 
-    void setInFlightEffects(@Nullable RaftEffects effects) {
+    void setInFlightEffects(@Nullable RaftStepOutput effects) {
         inFlightEffects = effects;
     }
 
-    @Nullable RaftEffects inFlightEffects() {
+    @Nullable RaftStepOutput inFlightEffects() {
         return inFlightEffects;
     }
 
@@ -137,7 +137,8 @@ final class SimulatedRaftMember {
         if (wasStarted) {
             durable = durable.verifyRestored(id, restored, inFlightEffects);
         } else {
-            durable.recordHardState(new RaftEffects.HardState(restored.term(), restored.vote(), restored.probation()));
+            durable.recordHardState(
+                    new RaftStepOutput.HardState(restored.term(), restored.vote(), restored.probation()));
             durable.append(restored.entries());
         }
         wasStarted = true;

@@ -13,14 +13,14 @@ public record SimulationAction(Kind kind, long seed) {
         /** Submits a linearizable read to a member. */
         READ,
         /** Adds or removes a voter. */
-        CHANGE,
+        CHANGE_VOTERS,
         SNAPSHOT,
         TRANSFER,
         /** Kills a Raft member's process. The crash may also simulate a power failure. */
         CRASH,
         START,
         /** Partitions the network in one or both directions. */
-        CUT,
+        PARTITION,
         HEAL,
         DISK_ERROR,
         /** Destroys a member's disk and adds a new member with an empty disk. */
@@ -30,11 +30,11 @@ public record SimulationAction(Kind kind, long seed) {
         /** Skews a member's wall clock by seconds to decades, or corrects it. */
         CLOCK,
         /** Keeps a network partition in place for a long time. The connected majority must still make progress. */
-        ENDURE,
+        LONG_PARTITION,
         /** Forces a Raft election among a subset of the members. Only that subset exchanges messages. */
         ELECT,
         /** Submits commands to an isolated leader, which may then crash. */
-        LONE_LEADER,
+        ISOLATED_LEADER,
         /** Makes an agent receive an update, switch managers or restart. */
         AGENT
     }

@@ -3,7 +3,7 @@ package io.wgfabric.simulation.simulator;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
-import io.wgfabric.jgroups.stack.PendingLeaderRequest;
+import io.wgfabric.jgroups.stack.PendingRaftQuery;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,20 +32,20 @@ final class SimulationActionExecutor {
             case TICK -> tick(cluster.randomMember(random), random);
             case SUBMIT -> submit(random);
             case READ -> runOnLiveMember(random, (member, process) -> cluster.clients.read(member, process));
-            case CHANGE -> changeMembership(random);
+            case CHANGE_VOTERS -> changeMembership(random);
             case SNAPSHOT -> runOnLiveMember(random, (member, process) -> process.takeSnapshot());
             case TRANSFER -> transferLeadership(random);
             case CRASH -> crash(random);
             case START -> start(random);
-            case CUT -> partition(random);
+            case PARTITION -> partition(random);
             case HEAL -> heal();
             case DISK_ERROR -> cluster.randomMember(random).disk().failAt(1 + random.nextInt(6));
             case REPLACE -> cluster.replace(cluster.randomMember(random), random);
             case WIPE -> cluster.wipe(cluster.randomMember(random), random);
             case CLOCK -> skewClock(random);
-            case ENDURE -> checkLivenessUnderPartition(random);
+            case LONG_PARTITION -> checkLivenessUnderPartition(random);
             case ELECT -> forceElection(random);
-            case LONE_LEADER -> isolateLeader(random);
+            case ISOLATED_LEADER -> isolateLeader(random);
             case AGENT -> cluster.workload.agents.runRandomAction(cluster, random);
         }
     }
@@ -112,11 +112,11 @@ final class SimulationActionExecutor {
                 remaining.voters().stream().filter(cluster::isIntact).count();
         int minVoters = profile.fullStack() ? 2 : 0; // a single voter would leave only one clock
         if (add && !target.isLost()) {
-            cluster.clients.changeMembership(process, PendingLeaderRequest.Kind.ADD_VOTER, target.id());
+            cluster.clients.changeMembership(process, PendingRaftQuery.Kind.ADD_VOTER, target.id());
         } else if (!add
                 && intactVoters >= remaining.quorumSize()
                 && remaining.voters().size() >= minVoters) {
-            cluster.clients.changeMembership(process, PendingLeaderRequest.Kind.REMOVE_VOTER, target.id());
+            cluster.clients.changeMembership(process, PendingRaftQuery.Kind.REMOVE_VOTER, target.id());
         }
     }
 

@@ -64,20 +64,20 @@ public record SimulationProfile(
         weights.put(SimulationAction.Kind.TICK, 90);
         weights.put(SimulationAction.Kind.SUBMIT, fullStack ? 60 : 40 + random.nextInt(80));
         weights.put(SimulationAction.Kind.READ, 25);
-        weights.put(SimulationAction.Kind.CHANGE, random.nextInt(30));
+        weights.put(SimulationAction.Kind.CHANGE_VOTERS, random.nextInt(30));
         weights.put(SimulationAction.Kind.SNAPSHOT, random.nextInt(12));
         weights.put(SimulationAction.Kind.TRANSFER, random.nextInt(6));
         weights.put(SimulationAction.Kind.CRASH, random.nextInt(20));
         weights.put(SimulationAction.Kind.START, 25);
-        weights.put(SimulationAction.Kind.CUT, random.nextInt(12));
+        weights.put(SimulationAction.Kind.PARTITION, random.nextInt(12));
         weights.put(SimulationAction.Kind.HEAL, 6);
         weights.put(SimulationAction.Kind.DISK_ERROR, random.nextInt(6));
         weights.put(SimulationAction.Kind.REPLACE, random.nextInt(3));
         weights.put(SimulationAction.Kind.WIPE, random.nextInt(4));
         weights.put(SimulationAction.Kind.CLOCK, fullStack ? 6 : 0);
-        weights.put(SimulationAction.Kind.ENDURE, random.nextInt(4));
+        weights.put(SimulationAction.Kind.LONG_PARTITION, random.nextInt(4));
         weights.put(SimulationAction.Kind.ELECT, 8 + random.nextInt(40));
-        weights.put(SimulationAction.Kind.LONE_LEADER, random.nextInt(30));
+        weights.put(SimulationAction.Kind.ISOLATED_LEADER, random.nextInt(30));
         weights.put(SimulationAction.Kind.AGENT, fullStack ? 80 : 0);
         return new SimulationProfile(
                 fullStack,

@@ -32,7 +32,7 @@ record SourceCodeMutant(String name, String file, String snippet, String replace
      * Runs the simulator on the mutated source. Returns the first failure, or an empty string if the mutant survives.
      */
     String run(Path projectRoot, Path outputDirectory) throws IOException, ReflectiveOperationException {
-        return run(projectRoot, outputDirectory, RandomSeedFailureSearch.class);
+        return run(projectRoot, outputDirectory, SimulationSeedSearcher.class);
     }
 
     String run(Path projectRoot, Path outputDirectory, Class<? extends Function<long[], String>> detector)

@@ -4,8 +4,8 @@ import static io.wgfabric.simulation.simulator.InvariantViolationException.check
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
@@ -41,7 +41,7 @@ final class StateMachineInvariantChecker {
     private record RequestKey(Actor.Kind kind, String actor, RequestId request) {}
 
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
-    private record EncodedOutcome(Outcome outcome, byte[] encoded) {}
+    private record EncodedOutcome(CommandOutcome outcome, byte[] encoded) {}
 
     /** A token or quarantine lifetime that is longer than any simulation. A run simulates only seconds. */
     private static final Duration LONG_TTL = Duration.ofHours(1);
@@ -50,7 +50,7 @@ final class StateMachineInvariantChecker {
     private final BooleanSupplier hadSingleVoter;
     private final List<FabricState> history = new ArrayList<>(List.of(FabricState.empty()));
     private final Map<Long, EncodedOutcome> outcomeByIndex = new HashMap<>();
-    private final Map<RequestKey, Outcome> outcomes = new HashMap<>();
+    private final Map<RequestKey, CommandOutcome> outcomes = new HashMap<>();
     private final Map<TokenId, Integer> joinCounts = new HashMap<>();
     private final Set<TokenId> longLivedTokens = new HashSet<>();
 
@@ -70,7 +70,7 @@ final class StateMachineInvariantChecker {
         return history.get((int) revision);
     }
 
-    @Nullable Outcome outcomeOf(Actor actor, RequestId request) {
+    @Nullable CommandOutcome outcomeOf(Actor actor, RequestId request) {
         return outcomes.get(new RequestKey(actor.kind(), actor.id(), request));
     }
 
@@ -105,7 +105,7 @@ final class StateMachineInvariantChecker {
     private void checkFirstApply(CommandEnvelope envelope, FabricState before, FabricStateMachine.ApplyResult result) {
         RequestKey key =
                 new RequestKey(envelope.actor().kind(), envelope.actor().id(), envelope.request());
-        Outcome original = outcomes.putIfAbsent(key, result.outcome());
+        CommandOutcome original = outcomes.putIfAbsent(key, result.outcome());
         if (original != null) {
             if (!result.state().equals(before) || !original.equals(result.outcome())) {
                 throw new InvariantViolationException("request " + envelope.request() + " was applied twice");
@@ -120,7 +120,7 @@ final class StateMachineInvariantChecker {
         history.add(after);
         checkAuditChain(before, after);
         checkTime(envelope.command(), result);
-        if (result.outcome() instanceof Outcome.Accepted
+        if (result.outcome() instanceof CommandOutcome.Accepted
                 && envelope.command() instanceof InternalCommand.JoinNode join) {
             checkTokenUses(join, after);
             checkUniqueAddresses(after);
@@ -138,9 +138,9 @@ final class StateMachineInvariantChecker {
         Instant now = trueTime.instant();
         Instant time = result.state().time();
         check(!time.isAfter(now), "cluster time " + time + " is ahead of the true time " + now);
-        if (!(result.outcome() instanceof Outcome.Accepted)) {
+        if (!(result.outcome() instanceof CommandOutcome.Accepted)) {
             boolean expired = command instanceof InternalCommand.JoinNode join
-                    && result.outcome() instanceof Outcome.Rejected rejected
+                    && result.outcome() instanceof CommandOutcome.Rejected rejected
                     && rejected.rejection().reason() == CommandRejection.Reason.TOKEN_EXPIRED
                     && longLivedTokens.contains(join.token());
             check(!expired, "token with a TTL of hours expired within seconds: " + command);

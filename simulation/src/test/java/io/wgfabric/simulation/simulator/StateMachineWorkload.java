@@ -2,7 +2,7 @@ package io.wgfabric.simulation.simulator;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
@@ -41,7 +41,7 @@ final class StateMachineWorkload {
         final Command command;
         int attempts;
 
-        @Nullable Outcome outcome;
+        @Nullable CommandOutcome outcome;
 
         ClientRequest(Actor actor, RequestId id, Command command) {
             this.actor = actor;
@@ -142,8 +142,8 @@ final class StateMachineWorkload {
         return new ClientRequest(actor, new RequestId("r" + ++requestCount), command);
     }
 
-    private void checkOutcome(ClientRequest request, Outcome outcome) {
-        Outcome previous = request.outcome;
+    private void checkOutcome(ClientRequest request, CommandOutcome outcome) {
+        CommandOutcome previous = request.outcome;
         if (previous != null && !previous.equals(outcome)) {
             throw new InvariantViolationException("request " + request.id + " received two different responses");
         }
@@ -153,7 +153,7 @@ final class StateMachineWorkload {
         request.outcome = outcome;
         completed.add(request);
         acknowledgedRevision = Math.max(acknowledgedRevision, outcome.revision().number());
-        if (outcome instanceof Outcome.Accepted && request.command instanceof InternalCommand.JoinNode join) {
+        if (outcome instanceof CommandOutcome.Accepted && request.command instanceof InternalCommand.JoinNode join) {
             agents.add(join.node());
         }
     }

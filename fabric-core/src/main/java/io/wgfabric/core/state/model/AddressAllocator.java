@@ -1,6 +1,6 @@
 package io.wgfabric.core.state.model;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TemplatedMessage;
@@ -25,7 +25,7 @@ import org.pcollections.TreePMap;
  *
  * <p>An address is leased, on hold, reserved or free. These states are exclusive, except that a reserved address can
  * also be leased or on hold. Free addresses are allocated first, in pool order, and only then those whose hold has
- * expired, oldest first, so that reuse is delayed as long as possible. Above {@link Limits#ADDRESS_REUSE_THRESHOLD}
+ * expired, oldest first, so that reuse is delayed as long as possible. Above {@link ClusterLimits#ADDRESS_REUSE_THRESHOLD}
  * holds the preference is reversed; otherwise a pool of 2^64 addresses would have to track every address that it ever
  * allocated.
  *
@@ -163,7 +163,7 @@ public record AddressAllocator(
     /** Leases an available address of the given family to a node, or returns empty if all pools are exhausted. */
     public Optional<Allocation> allocate(boolean v4, NodeId node, Instant now) {
         Address selected;
-        if (expiryQueue.size() > Limits.ADDRESS_REUSE_THRESHOLD) {
+        if (expiryQueue.size() > ClusterLimits.ADDRESS_REUSE_THRESHOLD) {
             Address reusable = nextReusable(v4, now);
             selected = reusable == null ? nextUnused(v4) : reusable;
         } else {

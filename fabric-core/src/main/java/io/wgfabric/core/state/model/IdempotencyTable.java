@@ -1,8 +1,8 @@
 package io.wgfabric.core.state.model;
 
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
 import java.time.Instant;
@@ -13,9 +13,9 @@ import org.pcollections.TreePMap;
 /**
  * Stores the result of each request ID, so that a retry returns the original result. Immutable.
  *
- * <p>A result is evicted only when {@link Limits#MIN_RETAINED_OUTCOMES} newer ones exist and it is older than {@link
- * Limits#OUTCOME_RETENTION}, measured in cluster uptime, which clock adjustments do not affect. A retry within that
- * period is never applied twice: at {@link Limits#MAX_RETAINED_OUTCOMES}, new commands are rejected instead. A later
+ * <p>A result is evicted only when {@link ClusterLimits#MIN_RETAINED_OUTCOMES} newer ones exist and it is older than {@link
+ * ClusterLimits#OUTCOME_RETENTION}, measured in cluster uptime, which clock adjustments do not affect. A retry within that
+ * period is never applied twice: at {@link ClusterLimits#MAX_RETAINED_OUTCOMES}, new commands are rejected instead. A later
  * retry may be treated as a new command, guarded only by its own preconditions.
  *
  * @param order the request keys by the revision of their outcome
@@ -45,7 +45,7 @@ public record IdempotencyTable(
      * A command's result, kept to answer retries. The fingerprint hashes the actor and the command; the time is the
      * cluster uptime.
      */
-    public record StoredOutcome(Bytes fingerprint, Outcome outcome, Instant time) {}
+    public record StoredOutcome(Bytes fingerprint, CommandOutcome outcome, Instant time) {}
 
     public static IdempotencyTable empty() {
         return new IdempotencyTable(TreePMap.empty(), TreePMap.empty(), null);
@@ -60,10 +60,10 @@ public record IdempotencyTable(
      * evict.
      */
     public boolean isFull(Instant time) {
-        return order.size() >= Limits.MAX_RETAINED_OUTCOMES && !isEvictable(order.firstEntry(), time);
+        return order.size() >= ClusterLimits.MAX_RETAINED_OUTCOMES && !isEvictable(order.firstEntry(), time);
     }
 
-    public IdempotencyTable plus(RequestKey key, Bytes fingerprint, Outcome outcome, Instant time) {
+    public IdempotencyTable plus(RequestKey key, Bytes fingerprint, CommandOutcome outcome, Instant time) {
         IdempotencyTable table = new IdempotencyTable(
                 outcomes.plus(key, new StoredOutcome(fingerprint, outcome, time)),
                 order.plus(outcome.revision().number(), key),
@@ -72,7 +72,7 @@ public record IdempotencyTable(
         for (int i = 0; i < 2; i++) {
             Map.Entry<Long, RequestKey> oldest = table.order.firstEntry();
             if (oldest == null
-                    || table.order.size() <= Limits.MIN_RETAINED_OUTCOMES
+                    || table.order.size() <= ClusterLimits.MIN_RETAINED_OUTCOMES
                     || !table.isEvictable(oldest, time)) {
                 break;
             }
@@ -88,6 +88,7 @@ public record IdempotencyTable(
 
     private boolean isEvictable(Map.@Nullable Entry<Long, RequestKey> oldest, Instant time) {
         StoredOutcome stored = oldest == null ? null : outcomes.get(oldest.getValue());
-        return stored == null || !stored.time().plus(Limits.OUTCOME_RETENTION).isAfter(time);
+        return stored == null
+                || !stored.time().plus(ClusterLimits.OUTCOME_RETENTION).isAfter(time);
     }
 }

@@ -1,6 +1,6 @@
 package io.wgfabric.core.state.model;
 
-import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
@@ -15,7 +15,7 @@ import org.pcollections.TreePMap;
 
 /**
  * The records (tombstones) of recently removed nodes, stating who removed each node, when and why. Holds at most
- * {@link Limits#MAX_TOMBSTONES}; those older than {@link Limits#TOMBSTONE_RETENTION} are evicted at the next removal.
+ * {@link ClusterLimits#MAX_TOMBSTONES}; those older than {@link ClusterLimits#TOMBSTONE_RETENTION} are evicted at the next removal.
  * Immutable.
  *
  * @param order the node IDs by removal time
@@ -70,8 +70,8 @@ public record TombstoneTable(TreePMap<NodeId, RemovedNode> nodes, TreePMap<Remov
     /** Adds the record of a removed node and evicts expired or excess records. */
     public TombstoneTable plus(RemovedNode removed) {
         TombstoneTable table = with(removed);
-        Instant cutoff = removed.removed().minus(Limits.TOMBSTONE_RETENTION);
-        while (table.order.size() > Limits.MAX_TOMBSTONES
+        Instant cutoff = removed.removed().minus(ClusterLimits.TOMBSTONE_RETENTION);
+        while (table.order.size() > ClusterLimits.MAX_TOMBSTONES
                 || table.order.firstKey().removed().isBefore(cutoff)) {
             table = table.without(table.order.firstKey().node());
         }

@@ -4,7 +4,7 @@ import static io.wgfabric.manager.rest.routing.ProblemDetailsException.rateLimit
 
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Actor;
@@ -173,7 +173,7 @@ public final class AuthFilter {
             @Nullable String session,
             String remote) {
         String remoteAddress = truncate(remote);
-        FabricView view = fabric.view();
+        FabricStateView view = fabric.view();
         if (authorization != null && authorization.startsWith(ID_TOKEN_PREFIX)) {
             return oidc.authenticate(authorization.substring(BEARER_PREFIX.length()), remoteAddress);
         }
@@ -203,7 +203,7 @@ public final class AuthFilter {
         }
     }
 
-    private ApiCaller authenticateCertificate(X509Certificate[] chain, FabricView view, String remoteAddress)
+    private ApiCaller authenticateCertificate(X509Certificate[] chain, FabricStateView view, String remoteAddress)
             throws CertificateException {
         X509Certificate certificate = chain[0];
         NodeIdentity identity = verifyIdentity(chain);

@@ -1,8 +1,8 @@
 package io.wgfabric.manager.rest.routing;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Outcome;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.core.replica.FabricStateReplica;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -16,7 +16,7 @@ public final class AsyncRestResponder {
     private static final long QUORUM_READ_TIMEOUT_MILLIS = 2_000;
 
     /** The result of reading the cluster state. It is stale if no quorum has confirmed that it is the latest. */
-    public record ReadResult(FabricView view, boolean stale) {
+    public record ReadResult(FabricStateView view, boolean stale) {
         public @Nullable Boolean staleFlag() {
             return stale ? Boolean.TRUE : null;
         }
@@ -28,12 +28,13 @@ public final class AsyncRestResponder {
         this.fabric = fabric;
     }
 
-    public CompletionStage<Outcome> submit(RestExchange exchange, Command command) {
+    public CompletionStage<CommandOutcome> submit(RestExchange exchange, Command command) {
         return fabric.submit(exchange.actor(), exchange.requestId(), command);
     }
 
     /** Submits a command and, if it is accepted, responds with a body built from the resulting state. */
-    public void respondToCommand(RestExchange exchange, Command command, int status, Function<FabricView, ?> body) {
+    public void respondToCommand(
+            RestExchange exchange, Command command, int status, Function<FabricStateView, ?> body) {
         respondAsync(exchange, submit(exchange, command), status, outcome -> {
             outcome.orThrow();
             return body.apply(fabric.view());

@@ -15,7 +15,7 @@ import static io.wgfabric.manager.http.RestRequest.MAX_HEADER_BYTES;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.FabricView;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
@@ -169,7 +169,7 @@ public record ProblemDetails(
     }
 
     /** Returns a copy with manager IDs replaced by manager names. The Raft layer knows only the IDs. */
-    public ProblemDetails withManagerNames(FabricView view) {
+    public ProblemDetails withManagerNames(FabricStateView view) {
         String resolved = detail;
         if (status == 503) {
             for (Node manager : view.managers()) {

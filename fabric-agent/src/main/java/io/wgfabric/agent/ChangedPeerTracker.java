@@ -1,0 +1,183 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.paths.PathSelector;
+import io.wgfabric.agent.wireguard.InterfaceCounters;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Selects which peers the next reconcile pass covers: all of them, or only those that changed. The cost of a pass is
+ * therefore proportional to the change. An incremental pass covers peers whose netmap entry changed or whose path needs
+ * attention. A full pass runs after a change that other peers depend on, or when the system reports an external change.
+ *
+ * <p>A resync runs every {@link ReconcileScheduler#RESYNC_INTERVAL} regardless. It is a full pass unless the node is
+ * idle in a large mesh. In that case it covers only peers without a session, and full passes run at the idle probe
+ * interval.
+ *
+ * <p>Confined to the reconcile thread, except for {@link #requestFullPass}. Times are monotonic nanoseconds.
+ */
+final class ChangedPeerTracker {
+    private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofSeconds(30);
+
+    /** The per-peer allowance for ping traffic, in bytes. Any more traffic means that this node is not idle. */
+    static final int PING_BYTES = 200;
+
+    private final AtomicBoolean fullPassRequested = new AtomicBoolean();
+    private final Supplier<Optional<ActivityCounters>> counterSource;
+
+    /** The netmap that is fully applied to the WireGuard interfaces, or null while changes are pending. */
+    private @Nullable Netmap converged;
+
+    /** The traffic counters at the start of the last full reconciliation. Empty if unknown. */
+    private Optional<ActivityCounters> baseline = Optional.empty();
+
+    private long lastFullPassNanos;
+    private long lastResyncNanos;
+
+    /** A sample of the counters that reveal whether this node is idle. They cover packets and host settings changes. */
+    record ActivityCounters(InterfaceCounters packets, long settingsVersion) {
+        /**
+         * Returns whether the node has been idle since the earlier counters were read. Idle means only ping traffic and
+         * no changed host setting.
+         */
+        boolean isIdleSince(ActivityCounters before, int nodeCount) {
+            InterfaceCounters old = before.packets;
+            long bytes = packets.bytes() - old.bytes();
+            return settingsVersion == before.settingsVersion
+                    && packets.sent() - old.sent() == packets.received() - old.received()
+                    && bytes >= 0
+                    && bytes <= (long) PING_BYTES * nodeCount;
+        }
+    }
+
+    ChangedPeerTracker(Supplier<Optional<ActivityCounters>> counterSource) {
+        this.counterSource = counterSource;
+    }
+
+    /**
+     * The peers covered by an incremental reconcile pass.
+     *
+     * @param evaluated the nodes whose paths are evaluated: the reconciled nodes and the hubs, which act as relays
+     * @param reconciled the nodes whose peer entries are reconciled
+     * @param removed the members that were replaced or removed since the last pass
+     * @param idle whether the netmap is unchanged and no path needs attention
+     */
+    record PeerSubset(Netmap evaluated, Netmap reconciled, List<Member> removed, boolean idle) {
+        Set<PublicKey> keys(Netmap netmap) {
+            Set<PublicKey> keys = new HashSet<>();
+            netmap.members().forEach(member -> keys.add(member.keys().main()));
+            removed.forEach(member -> keys.add(member.keys().main()));
+            return keys;
+        }
+    }
+
+    void requestFullPass() {
+        fullPassRequested.set(true);
+    }
+
+    /**
+     * Selects the peers for the next reconcile pass. Null means all peers. The next pass is a full one unless {@link
+     * #markConverged} is called first.
+     *
+     * @param unstable see {@link PathSelector#unstable}
+     * @param unconnected see {@link PathSelector#unconnected}
+     */
+    @Nullable PeerSubset next(Netmap current, Member self, Set<NodeId> unstable, Set<NodeId> unconnected, long now) {
+        Netmap before = converged;
+        converged = null;
+        int nodeCount = current.members().size();
+        Duration period = self.isPlainPeer()
+                ? ReconcileScheduler.min(PathSelector.idleProbeInterval(nodeCount), MAX_FULL_PASS_INTERVAL)
+                : ReconcileScheduler.RESYNC_INTERVAL;
+        boolean resync = untilResync(now).isZero();
+        boolean fullPass = fullPassRequested.getAndSet(false)
+                || (resync && (now - lastFullPassNanos >= period.toNanos() || !isIdle(nodeCount)));
+        Set<NodeId> selected = new HashSet<>(unstable);
+        if (resync) {
+            selected.addAll(unconnected);
+        }
+        PeerSubset subset = fullPass || before == null ? null : subset(before, current, self, selected);
+        if (subset == null) {
+            lastFullPassNanos = now;
+            baseline =
+                    period.compareTo(ReconcileScheduler.RESYNC_INTERVAL) > 0 ? counterSource.get() : Optional.empty();
+        }
+        lastResyncNanos = resync || subset == null ? now : lastResyncNanos;
+        return subset;
+    }
+
+    private boolean isIdle(int nodeCount) {
+        return baseline.flatMap(
+                        before -> counterSource.get().filter(counters -> counters.isIdleSince(before, nodeCount)))
+                .isPresent();
+    }
+
+    void markConverged(Netmap current) {
+        converged = current;
+    }
+
+    /** Returns the time until the next periodic reconcile pass. */
+    Duration untilResync(long now) {
+        return Duration.ofNanos(Math.max(0, ReconcileScheduler.RESYNC_INTERVAL.toNanos() - (now - lastResyncNanos)));
+    }
+
+    /**
+     * Returns the peers whose WireGuard configuration may need an update. Null means all peers.
+     *
+     * @param selected the nodes whose paths need attention; changed nodes are added to this set
+     */
+    @SuppressWarnings("ReferenceEquality")
+    private static @Nullable PeerSubset subset(Netmap before, Netmap current, Member self, Set<NodeId> selected) {
+        if (self.isGateway() || !before.header().equals(current.header())) {
+            return null;
+        }
+        if (before == current && selected.isEmpty()) {
+            Netmap empty = current.filterMembers(member -> false);
+            return new PeerSubset(empty, empty, List.of(), true);
+        }
+        List<Member> removed = new ArrayList<>();
+        List<Member> changed = new ArrayList<>();
+        diff(before.members(), current.members(), removed, changed);
+        // Initial handshakes are rate-limited across all peers, so initiating one requires a full pass.
+        if (removed.stream().anyMatch(member -> affectsOthers(member, self))
+                || changed.stream()
+                        .anyMatch(member -> affectsOthers(member, self) || PathSelector.initiates(self, member))) {
+            return null;
+        }
+        changed.forEach(member -> selected.add(member.id()));
+        Netmap evaluated = current.filterMembers(member -> member.isHub() || selected.contains(member.id()));
+        return new PeerSubset(
+                evaluated, evaluated.filterMembers(member -> !affectsOthers(member, self)), removed, false);
+    }
+
+    private static boolean affectsOthers(Member member, Member self) {
+        return member.id().equals(self.id()) || !member.isPlainPeer();
+    }
+
+    /** Diffs two member lists that are sorted by ID. Members that a delta did not touch are the same instances. */
+    private static void diff(List<Member> before, List<Member> after, List<Member> removed, List<Member> changed) {
+        int index = 0;
+        for (Member member : after) {
+            while (index < before.size() && before.get(index).id().compareTo(member.id()) < 0) {
+                removed.add(before.get(index++));
+            }
+            if (index < before.size() && member.equals(before.get(index))) {
+                index++;
+            } else {
+                changed.add(member);
+            }
+        }
+        removed.addAll(before.subList(index, before.size()));
+    }
+}

@@ -1,0 +1,170 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.Command.RemoveNode;
+import io.wgfabric.api.Command.RenameNode;
+import io.wgfabric.api.Command.RenewNode;
+import io.wgfabric.api.Command.TagNode;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TemplatedMessage;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.state.InternalCommand.UpdateNode;
+import java.util.Collections;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands that change an existing node. They update, remove, renew, rename or tag it. */
+final class NodeCommandHandler {
+    private NodeCommandHandler() {}
+
+    static CommandHandlerResult nodeNotFound(NodeId node) {
+        return rejected(node, Reason.NODE_UNKNOWN, "node %s not found; see 'fabric node list'", node);
+    }
+
+    static CommandHandlerResult update(StateTransaction tx, UpdateNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        if (node.isManager() != (command.services() != null)) {
+            String message = "a manager must specify its API and Raft addresses, and other nodes must omit them";
+            return rejected(node.id(), Reason.INVALID, message);
+        }
+        CommandHandlerResult levelRejection = FeatureLevelUpgradeHandler.validate(tx, node.id(), command.services());
+        if (levelRejection != null) {
+            return levelRejection;
+        }
+        tx.updateNode(node.withEndpoints(command.endpoints(), command.services()));
+        return accepted(node.id(), "endpoints %s", command.endpoints().addresses());
+    }
+
+    static CommandHandlerResult remove(StateTransaction tx, RemoveNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        if (command.reason().length() > ClusterLimits.MAX_REASON_LENGTH) {
+            return reasonTooLong(node.id());
+        }
+        if (isLastActiveManager(tx, node)) {
+            return lastManagerRejection(node.id(), "removed");
+        }
+        tx.removeNode(node, command.reason());
+        SubnetRoutingHandler.failOverRoutes(tx, node);
+        PresharedKeyHandler.deleteUnusedSecrets(tx);
+        if (node.rotation() != null) {
+            KeyRotationHandler.resumeWaiting(tx);
+        }
+        return accepted(node.id(), "name %s: %s", node.name(), command.reason());
+    }
+
+    /** Handles an operator's approval to renew a node's expired certificate. Resets the node's status timestamp. */
+    static CommandHandlerResult renew(StateTransaction tx, RenewNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        if (node.isManager()) {
+            String template = "node %s is a manager and renews its own certificate; run"
+                    + " 'fabric server run' on that node instead";
+            return rejected(node.id(), Reason.INVALID, template, node.name());
+        }
+        if (!node.isActive()) {
+            String template = node.isPending()
+                    ? "node %s is pending approval; approve it with 'fabric node approve'"
+                    : "node %s is quarantined; release it with 'fabric node release'";
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
+        }
+        tx.updateNode(
+                node.withState(Node.State.ACTIVE, tx.time, tx.render(TemplatedMessage.of("renewed")), null, tx.actor));
+        return accepted(node.id(), "name %s", node.name());
+    }
+
+    static CommandHandlerResult rename(StateTransaction tx, RenameNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        NodeName oldName = node.name();
+        NodeName name = command.name();
+        if (name.equals(oldName)) {
+            return accepted(node.id(), "already named %s", name);
+        }
+        CommandHandlerResult rejection = validateName(tx, node.id(), name);
+        if (rejection != null) {
+            return rejection;
+        }
+        for (boolean v4 : new boolean[] {true, false}) {
+            Address reservedAddress = tx.addresses.reservedFor(name, v4);
+            if (reservedAddress != null) {
+                String template = "address %s is reserved for the next node named %s;"
+                        + " release it first with 'fabric ipam release %s'";
+                return rejected(node.id(), Reason.ADDRESS_TAKEN, template, reservedAddress, name, reservedAddress);
+            }
+        }
+        for (boolean v4 : new boolean[] {true, false}) {
+            Address ownAddress = tx.addresses.reservedFor(oldName, v4);
+            if (ownAddress != null) {
+                tx.addresses = tx.addresses.unreserve(ownAddress).reserve(ownAddress, name, tx.time);
+            }
+        }
+        tx.updateNode(node.withName(name));
+        return accepted(node.id(), "from %s to %s", oldName, name);
+    }
+
+    static @Nullable CommandHandlerResult validateName(StateTransaction tx, NodeId node, NodeName name) {
+        if (NodeId.isValid(name.text()) && !name.text().equals(node.text())) {
+            return rejected(node, Reason.INVALID, "the name %s has the format of a node ID; choose another", name);
+        }
+        if (name.equals(GatewaySettings.RESERVED_NAME)
+                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.SITES)) {
+            return rejected(node, Reason.NAME_TAKEN, "the name %s is reserved; choose another", name);
+        }
+        if (DnsHandler.hasRecord(tx, name)) {
+            String template = "the name %s is used by a DNS record; remove it first with 'fabric dns remove %s'";
+            return rejected(node, Reason.NAME_TAKEN, template, name, name);
+        }
+        NodeId owner = tx.ownerOf(name);
+        if (owner == null || owner.equals(node)) {
+            return null;
+        }
+        String template = "the name %s belongs to node %s; choose another with --name, or remove that node first";
+        return rejected(node, Reason.NAME_TAKEN, template, name, owner);
+    }
+
+    static CommandHandlerResult tag(StateTransaction tx, TagNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        TemplatedMessage error = TokenHandler.validate(command.tags());
+        if (error != null) {
+            return rejected(node.id(), Reason.INVALID, error);
+        }
+        tx.updateNode(node.withTags(Collections.unmodifiableSortedSet(new TreeSet<>(command.tags()))));
+        return accepted(node.id(), "tags changed from %s to %s", node.tags(), command.tags());
+    }
+
+    static boolean isLastActiveManager(StateTransaction tx, Node node) {
+        Predicate<Node> activeManager = candidate -> candidate.isManager() && candidate.isActive();
+        return activeManager.test(node)
+                && tx.nodes().values().stream().filter(activeManager).count() == 1;
+    }
+
+    static CommandHandlerResult lastManagerRejection(NodeId node, String action) {
+        return rejected(node, Reason.LAST_MANAGER, "the last manager cannot be %s; add another one first", action);
+    }
+
+    static CommandHandlerResult reasonTooLong(NodeId node) {
+        return rejected(
+                node, Reason.INVALID, "the reason must be at most %s characters long", ClusterLimits.MAX_REASON_LENGTH);
+    }
+}

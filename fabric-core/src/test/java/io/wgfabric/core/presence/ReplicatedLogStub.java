@@ -1,0 +1,25 @@
+package io.wgfabric.core.presence;
+
+import static io.wgfabric.core.DynamicProxyStubs.stub;
+
+import io.wgfabric.core.log.InMemoryReplicatedLog;
+import io.wgfabric.core.log.ReplicatedLog;
+import java.util.function.Consumer;
+
+/**
+ * Creates in-memory replicated logs that capture their broadcasts. The datagrams go to the test instead of the network.
+ */
+final class ReplicatedLogStub {
+    private ReplicatedLogStub() {}
+
+    static ReplicatedLog create(Consumer<byte[]> datagrams) {
+        ReplicatedLog delegate = new InMemoryReplicatedLog();
+        return stub(ReplicatedLog.class, (proxy, method, arguments) -> {
+            if (!method.getName().equals("broadcast")) {
+                return method.invoke(delegate, arguments);
+            }
+            datagrams.accept((byte[]) arguments[0]);
+            return null;
+        });
+    }
+}

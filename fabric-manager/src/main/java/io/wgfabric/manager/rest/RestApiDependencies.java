@@ -1,0 +1,56 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.AgentlessDeviceService;
+import io.wgfabric.core.NodeJoinService;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.manager.NetmapPublisher;
+import io.wgfabric.core.manager.PresharedKeyIssuer;
+import io.wgfabric.core.manager.RejectedRequestAggregator;
+import io.wgfabric.core.manager.SealingKeyRotation;
+import io.wgfabric.core.manager.SigningKeyRotation;
+import io.wgfabric.core.presence.NetmapDriftDetector;
+import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.replica.FabricStateReplica;
+import io.wgfabric.core.wire.Heartbeat;
+import java.time.InstantSource;
+
+/** The manager services on which the REST API depends. The clock gives the time on which the managers agree. */
+public record RestApiDependencies(
+        FabricStateReplica fabric,
+        ClusterKeyring keyring,
+        NodeJoinService admission,
+        TokenIssuer tokens,
+        SealingKeyRotation sealing,
+        SigningKeyRotation signing,
+        PresharedKeyIssuer preshared,
+        AgentlessDeviceService devices,
+        NetmapPublisher netmaps,
+        RejectedRequestAggregator refusals,
+        NodePresenceTracker presence,
+        ObservedPeerEndpoints observedEndpoints,
+        NetmapDriftDetector drift,
+        NodeId self,
+        InstantSource clock) {
+
+    /** Returns the advertised {@code HOST:PORT} of this manager's REST API. */
+    String apiAddress() {
+        return fabric.view().node(self).map(Node::services).orElseThrow().api();
+    }
+
+    ClonedNodeDetector cloneDetector() {
+        return observedEndpoints.cloneDetector();
+    }
+
+    /** Compares the netmap version in a node's heartbeat with this manager's version. */
+    public void checkDrift(NodeId node, Heartbeat heartbeat, boolean direct) {
+        FabricStateView view = fabric.view();
+        netmaps.at(view, node, StateVersion.NONE)
+                .ifPresent(published ->
+                        drift.onHeartbeat(node, heartbeat, direct, published, view.stateVersion(), presence.now()));
+    }
+}

@@ -1,0 +1,67 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.NodeIdentity;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.replica.FabricStateReplica;
+import io.wgfabric.core.state.InternalCommand.JoinNode;
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.List;
+
+/** The credentials for bootstrapping the first manager of a new or restored cluster. No join token is needed. */
+record FirstManagerIdentity(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X509Certificate certificate) {
+
+    static FirstManagerIdentity prepare(ClusterKeyring keyring, InstantSource clock) {
+        NodeId self = NodeId.of(new SecureRandom().nextLong());
+        KeyPair tlsKeyPair = KeyPairs.generateP256();
+        NodeIdentity identity = new NodeIdentity(keyring.cluster(), Role.MGMT, self);
+        X509Certificate certificate = keyring.ca().issueNode(tlsKeyPair.getPublic(), identity, clock.instant());
+        return new FirstManagerIdentity(keyring, self, tlsKeyPair, certificate);
+    }
+
+    ManagerCredentials credentials() {
+        return new ManagerCredentials(tlsKeyPair.getPrivate(), certificate, keyring.trustBundle());
+    }
+
+    /** Registers this manager as a cluster node. Returns the first netmap that includes the node. */
+    Netmap register(
+            FabricStateReplica fabric,
+            Actor actor,
+            NodePublicKeys keys,
+            ServerSettings settings,
+            AdvertisedAddresses advertised) {
+        NodeName name = new NodeName(settings.name());
+        JoinNode join = new JoinNode(null, self, Role.MGMT, name, keys, advertised.endpoints(), advertised.services());
+        BootstrapCommandSubmitter.submit(fabric, actor, "first-manager:" + self, join);
+        return Netmap.of(fabric.view()).orElseThrow();
+    }
+
+    IdentityStore.Identity identity(Netmap netmap, ServerSettings settings, AdvertisedAddresses advertised) {
+        return new IdentityStore.Identity(
+                keyring.cluster(),
+                self,
+                netmap.member(self).orElseThrow().name(),
+                Role.MGMT,
+                List.of(advertised.services().api()),
+                settings.tunnel() ? settings.interfaceName() : null,
+                advertised.endpoints().mainPort(),
+                advertised.endpoints().sparePort(),
+                settings.advertise());
+    }
+
+    @Override
+    public String toString() {
+        return "FirstManagerIdentity[" + self + "]";
+    }
+}

@@ -1,0 +1,38 @@
+package io.wgfabric.scale.roaming;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Verifies that a node is reachable at a secondary address of its host, such as a cloud provider's floating IP. */
+@Tag("roaming")
+final class SecondaryIpAddressTest extends NamespaceTestBase {
+    private static final Address FLOATING_IP = Address.parse("203.0.113.9");
+
+    SecondaryIpAddressTest() {
+        super(1, "node at a secondary address", "result");
+    }
+
+    @Test
+    void repliesFromSecondaryAddressToFirewalledPeer() {
+        NamespaceTestHost serverHost = addHost("server");
+        network.addAddress(serverHost, FLOATING_IP);
+        FabricNode server = cluster.createNode(Role.PEER, serverHost);
+        server.launch(cluster.peerToken(), "--advertise", FLOATING_IP.toString());
+        server.awaitReady();
+        NamespaceTestHost firewalledHost = addHost("client");
+        firewalledHost.nft(
+                "table inet guard { chain in { type filter hook input priority 0; iifname eth0 ct state new drop; }; }");
+        FabricNode client = cluster.addPeer(firewalledHost);
+
+        table.addRow("first ping reply", client.machine().awaitPing(server.v4()));
+
+        assertTrue(client.isDirect(server), "path must be direct, not relayed through a manager");
+    }
+}
