@@ -678,7 +678,7 @@
                   <include>io.wgfabric.core.wire.Api*</include>
                   <include>io.wgfabric.core.wire.*Info*</include>
                   <include>io.wgfabric.core.wire.AgentlessDeviceMessages*</include>
-                  <include>io.wgfabric.core.wire.ProblemType</include>
+                  <include>io.wgfabric.core.wire.ApiProblemType</include>
                   <include>io.wgfabric.core.wire.StatusResponse*</include>
                   <include>io.wgfabric.javalin.http.FabricPlugin*</include>
                   <include>io.wgfabric.core.EmbeddedFabric*</include>

@@ -8,7 +8,7 @@ import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.wireguard.DesiredPeer;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.InterfaceKeyAndPort;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
@@ -74,7 +74,7 @@ final class AgentlessDeviceGateway {
     private volatile Runnable keysListener = () -> {};
     private volatile boolean missingKeys;
     private volatile Map<NodeId, Endpoint> dialTargets = Map.of();
-    private volatile Map<NodeId, ObservedPeer> connectedDevices = Map.of();
+    private volatile Map<NodeId, ObservedPeerState> connectedDevices = Map.of();
     private Set<NodeId> dialed = Set.of();
     private @Nullable GatewayKeys keys;
     private @Nullable WireGuardBackend tunnel;
@@ -131,7 +131,7 @@ final class AgentlessDeviceGateway {
         }
         Map<NodeId, Endpoint> targets = dialTargets;
         runLoggingErrors(() -> {
-            Map<PublicKey, ObservedPeer> toRemove =
+            Map<PublicKey, ObservedPeerState> toRemove =
                     new HashMap<>(tunnel(currentKeys).read().main().peers());
             for (Member device : netmap.devices()) {
                 // WireGuard does not initiate a handshake while it has a session, even if the device has moved to
@@ -149,7 +149,7 @@ final class AgentlessDeviceGateway {
         });
     }
 
-    private boolean hasUnreportedHandshake(ObservedPeer entry) {
+    private boolean hasUnreportedHandshake(ObservedPeerState entry) {
         Instant handshake = entry.lastHandshake();
         return handshake != null && handshake.plus(REPORT_LAG).isAfter(clock.instant());
     }
@@ -178,9 +178,10 @@ final class AgentlessDeviceGateway {
             WireGuardBackend backend = tunnel(currentKeys);
             ObservedWireGuardState actual = backend.read();
             backend.apply(Reconciler.reconcile(desired, actual, clock.instant()).changes());
-            Map<NodeId, ObservedPeer> connected = new HashMap<>();
+            Map<NodeId, ObservedPeerState> connected = new HashMap<>();
             for (Member device : netmap.devices()) {
-                ObservedPeer entry = actual.main().peers().get(device.keys().main());
+                ObservedPeerState entry =
+                        actual.main().peers().get(device.keys().main());
                 if (entry != null && entry.lastHandshake() != null && entry.endpoint() != null) {
                     connected.put(device.id(), entry);
                 }
@@ -306,21 +307,21 @@ final class AgentlessDeviceGateway {
      * new handshake come first. Called on the reporter thread.
      */
     List<AgentlessDeviceStatus> report() {
-        Map<NodeId, ObservedPeer> connected = connectedDevices;
+        Map<NodeId, ObservedPeerState> connected = connectedDevices;
         lastReports.entrySet().removeIf(device -> {
-            ObservedPeer entry = connected.get(device.getKey());
+            ObservedPeerState entry = connected.get(device.getKey());
             return entry == null
                     || !Objects.equals(entry.lastHandshake(), device.getValue().handshake());
         });
-        List<Map.Entry<NodeId, ObservedPeer>> due = connected.entrySet().stream()
+        List<Map.Entry<NodeId, ObservedPeerState>> due = connected.entrySet().stream()
                 .sorted(Comparator.comparingLong(device -> lastReports
                         .getOrDefault(device.getKey(), new LastReport(null, 0))
                         .sequence()))
                 .limit(Heartbeat.ForwardingReport.MAX_DEVICES)
                 .toList();
         List<AgentlessDeviceStatus> reports = new ArrayList<>();
-        for (Map.Entry<NodeId, ObservedPeer> device : due) {
-            ObservedPeer entry = device.getValue();
+        for (Map.Entry<NodeId, ObservedPeerState> device : due) {
+            ObservedPeerState entry = device.getValue();
             lastReports.put(device.getKey(), new LastReport(entry.lastHandshake(), ++sequence));
             reports.add(new AgentlessDeviceStatus(
                     device.getKey(),

@@ -14,7 +14,7 @@ import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.ApiProblemType;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class ClusterLeaveClient {
         try {
             NodeClientFactory.of(store).call("DELETE", "/v1/nodes/" + node, null, Void.class);
         } catch (ControlPlaneException e) {
-            boolean alreadyRemoved = e.is(ProblemType.NODE_REMOVED) || e.is(Reason.NODE_UNKNOWN);
+            boolean alreadyRemoved = e.is(ApiProblemType.NODE_REMOVED) || e.is(Reason.NODE_UNKNOWN);
             if (!alreadyRemoved) {
                 throw e;
             }

@@ -11,7 +11,7 @@ import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.DesiredPeer;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.InterfaceKeyAndPort;
-import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
@@ -70,7 +70,7 @@ final class DesiredStateFactory {
 
     static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys, Collection<Prefix> attached) {
         ObservedWireGuardState absent =
-                new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent());
+                new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent());
         PathSelector paths = new PathSelector();
         Map<NodeId, PeerPath> initialPaths = paths.select(netmap, self, absent, node -> PingResult.NONE, Instant.EPOCH);
         var context = new LocalContext(initialPaths, paths.hub(), netmap.mtu(), attached, null, pair -> null);

@@ -16,8 +16,8 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.core.wire.ApiRequests;
-import io.wgfabric.core.wire.ProblemType;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -135,7 +135,7 @@ final class EndpointPublisher {
             client.call("PUT", "/v1/nodes/" + identity.node() + "/reach", request, Void.class);
         } catch (ControlPlaneException e) {
             // This can happen, for example, while some managers cannot parse the request yet.
-            boolean warn = e.is(ProblemType.NODE_IN_TWO_PLACES)
+            boolean warn = e.is(ApiProblemType.NODE_IN_TWO_PLACES)
                     && (cloneWarningBackoff == null || cloneWarningBackoff.isDue(clock.nanoTime()));
             if (warn && cloneWarningBackoff == null) {
                 cloneWarningBackoff = new LogMessageThrottle(clock.nanoTime());

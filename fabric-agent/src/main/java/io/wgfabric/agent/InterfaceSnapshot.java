@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
@@ -25,7 +25,7 @@ record InterfaceSnapshot(Netmap netmap, ObservedWireGuardState actual, Instant t
         return netmap.member(node)
                 .map(member -> actual.main().peers().get(member.keys().main()))
                 .filter(entry -> entry.isLive(now))
-                .map(ObservedPeer::endpoint);
+                .map(ObservedPeerState::endpoint);
     }
 
     /** Returns whether this snapshot may hold an outdated endpoint for a peer. */
@@ -41,7 +41,7 @@ record InterfaceSnapshot(Netmap netmap, ObservedWireGuardState actual, Instant t
     Map<NodeId, Address> managerAddresses() {
         Map<NodeId, Address> addresses = new TreeMap<>();
         for (Netmap.Member member : netmap.members()) {
-            ObservedPeer peer = member.api() == null
+            ObservedPeerState peer = member.api() == null
                     ? null
                     : actual.main().peers().get(member.keys().key(InterfaceSlot.MAIN));
             if (peer != null && peer.endpoint() != null) {

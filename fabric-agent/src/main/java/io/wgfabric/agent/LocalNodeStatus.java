@@ -5,8 +5,8 @@ import io.wgfabric.agent.firewall.FirewallConflictDetector;
 import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalSubnets;
-import io.wgfabric.agent.wireguard.ObservedInterface;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.api.common.ClusterId;
@@ -153,7 +153,7 @@ public record LocalNodeStatus(
             return null;
         }
         Member member = netmap.member(node).orElse(null);
-        ObservedPeer entry = member == null ? null : find(actual.main(), member, InterfaceSlot.MAIN);
+        ObservedPeerState entry = member == null ? null : find(actual.main(), member, InterfaceSlot.MAIN);
         Set<Prefix> allowedIps = entry == null ? Set.of() : entry.allowedIps();
         List<Prefix> defaultRoutes =
                 allowedIps.stream().filter(prefix -> prefix.length() == 0).toList();
@@ -257,7 +257,7 @@ public record LocalNodeStatus(
     private static PeerStatus ping(PeerStatus peer, Instant now) {
         Instant handshake = peer.lastHandshake();
         boolean live = handshake != null
-                && handshake.plus(ObservedPeer.SESSION_LIFETIME).isAfter(now);
+                && handshake.plus(ObservedPeerState.SESSION_LIFETIME).isAfter(now);
         if (peer.addresses().isEmpty() || (peer.via() == null && !live)) {
             return peer;
         }
@@ -270,12 +270,12 @@ public record LocalNodeStatus(
     }
 
     private static PeerStatus peer(Member member, Netmap netmap, ObservedWireGuardState actual) {
-        ObservedPeer main = find(actual.main(), member, InterfaceSlot.MAIN);
-        ObservedPeer spare = find(actual.spare(), member, InterfaceSlot.SPARE);
+        ObservedPeerState main = find(actual.main(), member, InterfaceSlot.MAIN);
+        ObservedPeerState spare = find(actual.spare(), member, InterfaceSlot.SPARE);
         boolean onSpare = member.addresses().stream()
                 .anyMatch(address ->
                         actual.spare().routes().keySet().stream().anyMatch(prefix -> prefix.contains(address)));
-        ObservedPeer active = onSpare ? spare : main;
+        ObservedPeerState active = onSpare ? spare : main;
         InterfaceSlot slot = onSpare ? InterfaceSlot.SPARE : InterfaceSlot.MAIN;
         return new PeerStatus(
                 member.id(),
@@ -294,7 +294,8 @@ public record LocalNodeStatus(
     /**
      * Returns the relay that carries traffic to a node. Derived from WireGuard's allowed IPs; null if there is none.
      */
-    private static @Nullable NodeName via(Member member, Netmap netmap, ObservedInterface state, InterfaceSlot slot) {
+    private static @Nullable NodeName via(
+            Member member, Netmap netmap, ObservedInterfaceState state, InterfaceSlot slot) {
         if (member.addresses().isEmpty()) {
             return null;
         }
@@ -302,7 +303,7 @@ public record LocalNodeStatus(
         Member nextHop = member;
         int longestPrefix = -1;
         for (Member candidate : netmap.members()) {
-            ObservedPeer entry = find(state, candidate, slot);
+            ObservedPeerState entry = find(state, candidate, slot);
             for (Prefix prefix : entry == null ? Set.<Prefix>of() : entry.allowedIps()) {
                 if (prefix.length() > Math.max(0, longestPrefix)
                         && prefix.isV4() == address.isV4()
@@ -315,11 +316,11 @@ public record LocalNodeStatus(
         return nextHop.id().equals(member.id()) ? null : nextHop.name();
     }
 
-    private static @Nullable ObservedPeer find(ObservedInterface state, Member member, InterfaceSlot slot) {
+    private static @Nullable ObservedPeerState find(ObservedInterfaceState state, Member member, InterfaceSlot slot) {
         return state.peers().get(member.keys().key(slot));
     }
 
-    private static long bytes(@Nullable ObservedPeer main, @Nullable ObservedPeer spare, boolean received) {
+    private static long bytes(@Nullable ObservedPeerState main, @Nullable ObservedPeerState spare, boolean received) {
         return Stream.concat(Stream.ofNullable(main), Stream.ofNullable(spare))
                 .mapToLong(peer -> received ? peer.receivedBytes() : peer.sentBytes())
                 .sum();

@@ -10,7 +10,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.ApiProblemType;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -202,17 +202,17 @@ final class NetmapReceiver implements AutoCloseable {
                 LOGGER.log(Level.INFO, format, asOf, netmapStore.latestVersion(), message);
                 return false;
             }
-            if (slug.equals(ProblemType.NODE_REMOVED.slug())) {
+            if (slug.equals(ApiProblemType.NODE_REMOVED.slug())) {
                 removalReason = message;
                 onChange.run();
-            } else if (slug.equals(ProblemType.NODE_QUARANTINED.slug()) && !isQuarantined()) {
+            } else if (slug.equals(ApiProblemType.NODE_QUARANTINED.slug()) && !isQuarantined()) {
                 LOGGER.log(Level.WARNING, "Node is quarantined; deleting its interfaces: {0}", message);
                 quarantineReason = message;
                 onChange.run();
-            } else if (slug.equals(ProblemType.CERTIFICATE_EXPIRED.slug())) {
+            } else if (slug.equals(ApiProblemType.CERTIFICATE_EXPIRED.slug())) {
                 renewer.markExpired();
             }
-            return slug.equals(ProblemType.NODE_QUARANTINED.slug());
+            return slug.equals(ApiProblemType.NODE_QUARANTINED.slug());
         }
     }
 }

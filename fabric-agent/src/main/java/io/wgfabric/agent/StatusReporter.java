@@ -14,10 +14,10 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.AgentlessDeviceMessages.GatewayKeys;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatResponse;
-import io.wgfabric.core.wire.ProblemType;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -220,7 +220,7 @@ final class StatusReporter {
         } catch (ControlPlaneException e) {
             LOGGER.log(Level.DEBUG, "Failed to send a heartbeat: {0}", e.getMessage());
             warnIfUnreachable(e);
-            if (e.is(ProblemType.CERTIFICATE_EXPIRED)) {
+            if (e.is(ApiProblemType.CERTIFICATE_EXPIRED)) {
                 renewer.markExpired();
             }
             reportPeers &= !e.is(Reason.INVALID);

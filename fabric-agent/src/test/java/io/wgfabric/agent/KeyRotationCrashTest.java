@@ -12,7 +12,7 @@ import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.FakeWireGuardBackend;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
@@ -252,8 +252,8 @@ class KeyRotationCrashTest {
          * and must allow the other's address.
          */
         private static boolean accepts(SimulatedAgent from, SimulatedAgent to, int slot) {
-            ObservedPeer sending = entry(from, to, slot);
-            ObservedPeer receiving = entry(to, from, slot);
+            ObservedPeerState sending = entry(from, to, slot);
+            ObservedPeerState receiving = entry(to, from, slot);
             return sending != null
                     && receiving != null
                     && sending.isLive(NOW)
@@ -262,7 +262,7 @@ class KeyRotationCrashTest {
                     && receiving.allowedIps().contains(from.address.toPrefix());
         }
 
-        private static @Nullable ObservedPeer entry(SimulatedAgent owner, SimulatedAgent peer, int slot) {
+        private static @Nullable ObservedPeerState entry(SimulatedAgent owner, SimulatedAgent peer, int slot) {
             PublicKey key = peer.tunnel.read().slot(slot).publicKey();
             return key == null ? null : owner.tunnel.read().slot(slot).peers().get(key);
         }
@@ -275,8 +275,8 @@ class KeyRotationCrashTest {
             for (SimulatedAgent from : nodes) {
                 for (SimulatedAgent to : nodes) {
                     for (int slot = 0; slot < 2; slot++) {
-                        ObservedPeer initiator = from == to ? null : entry(from, to, slot);
-                        ObservedPeer responder = initiator == null ? null : entry(to, from, slot);
+                        ObservedPeerState initiator = from == to ? null : entry(from, to, slot);
+                        ObservedPeerState responder = initiator == null ? null : entry(to, from, slot);
                         if (initiator != null
                                 && responder != null
                                 && initiator.keepaliveSeconds() > 0

@@ -3,8 +3,8 @@ package io.wgfabric.agent;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.wireguard.ObservedInterface;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.api.common.ClusterId;
@@ -74,13 +74,13 @@ public final class TestFixtures {
         return new Netmap(ClusterId.of(1), 1, new Revision(5), 1420, pools, members, null, null, topology, spoke);
     }
 
-    public static ObservedInterface upInterface(@Nullable PublicKey key, Map<PublicKey, ObservedPeer> peers) {
-        return new ObservedInterface(true, true, 1420, key, 51820, Set.of(), peers, Map.of());
+    public static ObservedInterfaceState upInterface(@Nullable PublicKey key, Map<PublicKey, ObservedPeerState> peers) {
+        return new ObservedInterfaceState(true, true, 1420, key, 51820, Set.of(), peers, Map.of());
     }
 
     /** Returns the state of a node that has only its main WireGuard interface. */
-    public static ObservedWireGuardState mainOnly(@Nullable PublicKey key, Map<PublicKey, ObservedPeer> peers) {
-        return new ObservedWireGuardState(upInterface(key, peers), ObservedInterface.absent());
+    public static ObservedWireGuardState mainOnly(@Nullable PublicKey key, Map<PublicKey, ObservedPeerState> peers) {
+        return new ObservedWireGuardState(upInterface(key, peers), ObservedInterfaceState.absent());
     }
 
     public static void assertFailsWith(Class<? extends Throwable> type, String messagePart, Executable action) {

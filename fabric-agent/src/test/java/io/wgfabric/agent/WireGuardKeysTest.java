@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
-import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.Revision;
@@ -31,8 +31,8 @@ class WireGuardKeysTest {
         return peerMember(1, published, List.of(), List.of(), Instant.EPOCH, rotation);
     }
 
-    private static ObservedInterface slot(@Nullable PrivateKey key) {
-        return key == null ? ObservedInterface.absent() : upInterface(key.publicKey(), Map.of());
+    private static ObservedInterfaceState slot(@Nullable PrivateKey key) {
+        return key == null ? ObservedInterfaceState.absent() : upInterface(key.publicKey(), Map.of());
     }
 
     private ObservedWireGuardState actual(@Nullable PrivateKey spare) {

@@ -62,8 +62,8 @@ public sealed interface Command {
      * quarantine that has an expiry. Rejected for a pending node and for the last active manager.
      *
      * @param reason at most {@code ClusterLimits.MAX_REASON_LENGTH} characters
-     * @param period how long the quarantine lasts, from 1 second to {@code ClusterLimits.MAX_QUARANTINE_DURATION}, counted
-     *     from {@link FabricStateView#time}; null for no expiry
+     * @param period how long the quarantine lasts, from 1 second to {@code ClusterLimits.MAX_QUARANTINE_DURATION},
+     *     counted from {@link FabricStateView#time}; null for no expiry
      */
     record QuarantineNode(
             NodeId node, String reason, @Nullable Duration period) implements Command {
@@ -242,8 +242,8 @@ public sealed interface Command {
     /**
      * Replaces the tags of a node.
      *
-     * @param tags the complete new set: at most {@code ClusterLimits.MAX_TAGS} tags, each 1 to {@code ClusterLimits.MAX_TAG_LENGTH}
-     *     printable ASCII characters without spaces
+     * @param tags the complete new set: at most {@code ClusterLimits.MAX_TAGS} tags, each 1 to {@code
+     *     ClusterLimits.MAX_TAG_LENGTH} printable ASCII characters without spaces
      */
     record TagNode(NodeId node, SortedSet<String> tags) implements Command {
         public TagNode {

@@ -113,7 +113,7 @@ public record CreateTokenRequest(
             return this;
         }
 
-        /** Keeps joining nodes pending until they are approved with {@link Command.ApproveNode}. */
+        /** Requires each node that joins to be approved with {@link Command.ApproveNode}. */
         public Builder needsApproval() {
             needsApproval = true;
             return this;

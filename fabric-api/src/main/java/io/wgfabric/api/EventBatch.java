@@ -7,9 +7,9 @@ import java.util.List;
  *
  * @param events the events in commit order; empty if no command in the batch affected a token or node
  * @param next the cursor to pass to the next call
- * @param missed whether events were lost because the cursor is more than {@code ClusterLimits.MAX_AUDIT_ENTRIES} entries old
- *     or predates a recovery. If so, {@code events} is empty: resynchronize from {@link Fabric#view()} and continue
- *     from {@code next}
+ * @param missed whether events were lost because the cursor is more than {@code ClusterLimits.MAX_AUDIT_ENTRIES}
+ *     entries old or predates a recovery. If so, {@code events} is empty: resynchronize from {@link Fabric#view()} and
+ *     continue from {@code next}
  */
 public record EventBatch(List<Event> events, AuditLogCursor next, boolean missed) {
     public EventBatch {

@@ -115,8 +115,8 @@ public interface FabricStateView {
 
     /**
      * Returns the audit log of non-administrative changes, oldest first. These changes are automatic or made by nodes
-     * themselves. This log is a separate hash chain of {@code ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES} entries, so that a busy
-     * node cannot evict administrative entries.
+     * themselves. This log is a separate hash chain of {@code ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES} entries, so that
+     * a busy node cannot evict administrative entries.
      */
     List<AuditEntry> routineAudit();
 

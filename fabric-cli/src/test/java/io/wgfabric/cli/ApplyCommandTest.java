@@ -19,7 +19,7 @@ import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.Operator;
-import io.wgfabric.cli.admin.ClusterConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.manager.server.ClusterTestBase;
@@ -109,7 +109,8 @@ class ApplyCommandTest extends ClusterTestBase {
         assertEquals(NO_CHANGES, apply(first, 0, exported));
         assertEquals(after, view(first).revision());
         assertEquals(
-                ClusterConfig.read(Path.of(writeConfig(example))), ClusterConfig.read(Path.of(writeConfig(exported))));
+                DeclarativeClusterConfig.read(Path.of(writeConfig(example))),
+                DeclarativeClusterConfig.read(Path.of(writeConfig(exported))));
         String grafanaFile = secretsDir(first).resolve("grafana.json").toString();
         assertExitCode(0, CapturedCliResult.execute("status", "--context", grafanaFile));
 

@@ -22,7 +22,7 @@ import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.crypto.JoinTokenCodec;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.ClusterKeyring;
-import io.wgfabric.core.manager.RejectedRequestAggregator;
+import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.AgentlessDeviceHandler;
@@ -61,14 +61,14 @@ import org.jspecify.annotations.Nullable;
 public final class AgentlessDeviceService {
     private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
-    private final RejectedRequestAggregator rejections;
+    private final RejectedRequestAuditor rejections;
     private final NodePresenceTracker presence;
     private final Function<FabricStateView, Bytes> sealingKey;
 
     public AgentlessDeviceService(
             FabricStateReplica fabric,
             ClusterKeyring keyring,
-            RejectedRequestAggregator rejections,
+            RejectedRequestAuditor rejections,
             NodePresenceTracker presence,
             Function<FabricStateView, Bytes> sealingKey) {
         this.fabric = fabric;

@@ -19,7 +19,7 @@ import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
-import io.wgfabric.core.manager.RejectedRequestAggregator;
+import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
@@ -40,7 +40,7 @@ public final class EmbeddedFabric implements AutoCloseable {
     private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
-    private final RejectedRequestAggregator rejections;
+    private final RejectedRequestAuditor rejections;
     private final TokenIssuer tokens;
     private final NodeJoinService admission;
 
@@ -49,7 +49,7 @@ public final class EmbeddedFabric implements AutoCloseable {
             FabricStateReplica fabric,
             ClusterKeyring keyring,
             NetmapPublisher netmaps,
-            RejectedRequestAggregator rejections,
+            RejectedRequestAuditor rejections,
             NodeJoinService admission) {
         this.fabric = fabric;
         this.keyring = keyring;
@@ -64,7 +64,7 @@ public final class EmbeddedFabric implements AutoCloseable {
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
-        RejectedRequestAggregator rejections = new RejectedRequestAggregator();
+        RejectedRequestAuditor rejections = new RejectedRequestAuditor();
         NodeJoinService admission = new NodeJoinService(
                 fabric, keyring, netmaps, rejections, view -> sealingKey, fabric.clock(), node -> false);
         return new EmbeddedFabric(fabric, keyring, netmaps, rejections, admission);
@@ -200,9 +200,9 @@ public final class EmbeddedFabric implements AutoCloseable {
 
     /**
      * Returns the counters of rejected requests. They cover requests that never became commands. {@link
-     * RejectedRequestAggregator#flush} writes them to the audit log.
+     * RejectedRequestAuditor#flush} writes them to the audit log.
      */
-    public RejectedRequestAggregator rejections() {
+    public RejectedRequestAuditor rejections() {
         return rejections;
     }
 

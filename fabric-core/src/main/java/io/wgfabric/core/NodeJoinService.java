@@ -23,7 +23,7 @@ import io.wgfabric.core.crypto.JoinTokenCodec;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
-import io.wgfabric.core.manager.RejectedRequestAggregator;
+import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.FabricStateReplica;
@@ -61,7 +61,7 @@ public final class NodeJoinService {
     private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
-    private final RejectedRequestAggregator rejections;
+    private final RejectedRequestAuditor rejections;
     private final Function<FabricStateView, Bytes> sealingKey;
     private final InstantSource clock;
     private final Predicate<NodeId> isOffline;
@@ -70,7 +70,7 @@ public final class NodeJoinService {
             FabricStateReplica fabric,
             ClusterKeyring keyring,
             NetmapPublisher netmaps,
-            RejectedRequestAggregator rejections,
+            RejectedRequestAuditor rejections,
             Function<FabricStateView, Bytes> sealingKey,
             InstantSource clock,
             Predicate<NodeId> isOffline) {

@@ -7,7 +7,7 @@ import io.wgfabric.agent.routing.PolicyRoutingRules;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.agent.wireguard.InterfaceCounters;
-import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PeerConfig;
 import io.wgfabric.agent.wireguard.RouteConfig;
@@ -137,10 +137,10 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
                 read(main, snapshot.get(main), peerFilter), read(spare, snapshot.get(spare), peerFilter));
     }
 
-    private ObservedInterface read(
+    private ObservedInterfaceState read(
             String name, Iproute2Client.@Nullable LinkSnapshot snapshot, @Nullable Set<PublicKey> peerFilter) {
         if (snapshot == null) {
-            return ObservedInterface.absent();
+            return ObservedInterfaceState.absent();
         }
         WireGuardState state;
         try {
@@ -149,13 +149,13 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
             // The interface may have disappeared because its userspace process was killed.
             cache.invalidate();
             if (iproute.find(name) == null) {
-                return ObservedInterface.absent();
+                return ObservedInterfaceState.absent();
             }
             throw e;
         }
         requireOwned(name, state);
         Iproute2Client.LinkState link = snapshot.link();
-        return new ObservedInterface(
+        return new ObservedInterfaceState(
                 true,
                 link.up(),
                 link.mtu(),

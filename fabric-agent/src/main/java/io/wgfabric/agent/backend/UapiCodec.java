@@ -1,7 +1,7 @@
 package io.wgfabric.agent.backend;
 
 import io.wgfabric.agent.system.SecretBuffer;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.PeerConfig;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
@@ -160,7 +160,7 @@ final class UapiCodec implements WireGuardChange.PeerVisitor {
         PublicKey publicKey = extractPublicKey(response, derivePublicKey);
         List<PresharedKey> psks = extractPresharedKeys(response);
         int port = 0;
-        Map<PublicKey, ObservedPeer> peers = new HashMap<>();
+        Map<PublicKey, ObservedPeerState> peers = new HashMap<>();
         PeerBuilder peer = null;
         for (String line :
                 new String(response, StandardCharsets.US_ASCII).lines().toList()) {
@@ -307,11 +307,11 @@ final class UapiCodec implements WireGuardChange.PeerVisitor {
             }
         }
 
-        ObservedPeer toPeer() {
+        ObservedPeerState toPeer() {
             Instant handshake = handshakeSeconds == 0 && handshakeNanos == 0
                     ? null
                     : Instant.ofEpochSecond(handshakeSeconds, handshakeNanos);
-            return new ObservedPeer(
+            return new ObservedPeerState(
                     allowedIps, endpoint, keepaliveSeconds, handshake, receivedBytes, sentBytes, presharedKey);
         }
     }

@@ -2,7 +2,7 @@ package io.wgfabric.agent.backend;
 
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.SecretBuffer;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.PeerConfig;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.WireGuardChange;
@@ -91,7 +91,7 @@ final class WgToolCodec {
             throw new NetworkConfigException("'wg show dump' produced no output");
         }
         String[] interfaceColumns = lines.get(0).split("\t", -1);
-        Map<PublicKey, ObservedPeer> peers = new HashMap<>();
+        Map<PublicKey, ObservedPeerState> peers = new HashMap<>();
         Set<String> peerKeys = peerFilter == null
                 ? null
                 : peerFilter.stream().map(PublicKey::toString).collect(Collectors.toSet());
@@ -144,7 +144,7 @@ final class WgToolCodec {
         return text.equals(NONE) ? null : PublicKey.parse(text);
     }
 
-    private static ObservedPeer parsePeer(String[] columns, List<PresharedKey> psks) {
+    private static ObservedPeerState parsePeer(String[] columns, List<PresharedKey> psks) {
         Set<Prefix> allowedIps = new TreeSet<>();
         if (!columns[3].equals(NONE)) {
             for (String prefix : columns[3].split(",", -1)) {
@@ -152,7 +152,7 @@ final class WgToolCodec {
             }
         }
         long handshake = Long.parseLong(columns[4]);
-        return new ObservedPeer(
+        return new ObservedPeerState(
                 allowedIps,
                 UapiCodec.parseEndpoint(columns[2]),
                 columns[7].equals("off") ? 0 : Integer.parseInt(columns[7]),

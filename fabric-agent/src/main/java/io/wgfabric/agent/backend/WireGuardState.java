@@ -1,9 +1,9 @@
 package io.wgfabric.agent.backend;
 
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.api.net.PublicKey;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The public key, listen port (0 if none) and peers that WireGuard reports for an interface. */
-record WireGuardState(@Nullable PublicKey publicKey, int listenPort, Map<PublicKey, ObservedPeer> peers) {}
+record WireGuardState(@Nullable PublicKey publicKey, int listenPort, Map<PublicKey, ObservedPeerState> peers) {}

@@ -1,8 +1,8 @@
 package io.wgfabric.agent.client;
 
 import io.wgfabric.core.codec.JsonRecordCodec;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.ProblemType;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -199,7 +199,7 @@ public final class ControlPlaneClient {
                     }
                     // A manager reports no quorum only after waiting out an election, so retrying is pointless unless
                     // another manager responds differently.
-                    giveUp &= e.status() == ControlPlaneException.UNREACHABLE || e.is(ProblemType.NO_MAJORITY);
+                    giveUp &= e.status() == ControlPlaneException.UNREACHABLE || e.is(ApiProblemType.NO_MAJORITY);
                     boolean delivered = e.status() != ControlPlaneException.UNREACHABLE
                             || (longRetry && e.slug().equals(ControlPlaneException.NO_RESPONSE));
                     retryable = delivered ? e : retryable;
@@ -261,8 +261,8 @@ public final class ControlPlaneClient {
      * Opens a line-delimited stream, trying the preferred manager first. The caller must close the stream, which also
      * aborts a blocked read.
      *
-     * @throws ControlPlaneException if a manager rejects the request, or no manager accepts a connection (the second attempt
-     *     waits 8 s for each)
+     * @throws ControlPlaneException if a manager rejects the request, or no manager accepts a connection (the second
+     *     attempt waits 8 s for each)
      */
     public InputStream openStream(String path) {
         boolean longTimeout = isSlow();

@@ -5,7 +5,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.codec.JsonRecordCodec;
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.ApiProblemType;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -154,7 +154,7 @@ public final class ControlPlaneException extends RuntimeException {
         return slug;
     }
 
-    public boolean is(ProblemType type) {
+    public boolean is(ApiProblemType type) {
         return slug.equals(type.slug());
     }
 

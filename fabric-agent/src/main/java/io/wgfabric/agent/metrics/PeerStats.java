@@ -1,7 +1,7 @@
 package io.wgfabric.agent.metrics;
 
 import io.wgfabric.agent.paths.PeerPath;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.TunnelReport;
@@ -38,7 +38,7 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
             if (path instanceof PeerPath.Relayed relayed) {
                 reports.add(TunnelReport.relayed(member.id(), relayed.via()));
             } else if (path != null) {
-                Stream<ObservedPeer> entries = Stream.of(
+                Stream<ObservedPeerState> entries = Stream.of(
                                 actual.main().peers().get(member.keys().main()),
                                 actual.spare().peers().get(member.keys().spare()))
                         .filter(Objects::nonNull);
@@ -52,7 +52,7 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
 
     /** Returns statistics aggregated over all WireGuard peers. The result has no per-peer reports. */
     static PeerStats of(ObservedWireGuardState actual, Instant now) {
-        List<ObservedPeer> peers = Stream.of(actual.main(), actual.spare())
+        List<ObservedPeerState> peers = Stream.of(actual.main(), actual.spare())
                 .flatMap(slot -> slot.peers().values().stream())
                 .toList();
         LongSummaryStatistics ages = handshakeAges(peers.stream(), now);
@@ -63,14 +63,14 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
         var traffic = new TrafficStats(
                 ages.getCount() == 0 ? null : ages.getMin(),
                 liveAges.getCount() == 0 ? null : liveAges.getMax(),
-                peers.stream().mapToLong(ObservedPeer::receivedBytes).sum(),
-                peers.stream().mapToLong(ObservedPeer::sentBytes).sum());
+                peers.stream().mapToLong(ObservedPeerState::receivedBytes).sum(),
+                peers.stream().mapToLong(ObservedPeerState::sentBytes).sum());
         return new PeerStats((int) live, traffic, List.of());
     }
 
     /** Summarizes the ages of the last handshakes in seconds. A handshake in the future has age 0. */
-    private static LongSummaryStatistics handshakeAges(Stream<ObservedPeer> peers, Instant now) {
-        return peers.map(ObservedPeer::lastHandshake)
+    private static LongSummaryStatistics handshakeAges(Stream<ObservedPeerState> peers, Instant now) {
+        return peers.map(ObservedPeerState::lastHandshake)
                 .filter(Objects::nonNull)
                 .mapToLong(handshake ->
                         Math.max(0, Duration.between(handshake, now).toSeconds()))

@@ -1,6 +1,6 @@
 package io.wgfabric.agent.metrics;
 
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.net.PublicKey;
 import java.util.HashMap;
@@ -43,7 +43,7 @@ public final class TrafficCounter {
         return totals;
     }
 
-    private static ByteTotals of(ObservedPeer peer) {
+    private static ByteTotals of(ObservedPeerState peer) {
         return new ByteTotals(peer.receivedBytes(), peer.sentBytes());
     }
 }

@@ -10,7 +10,7 @@ import static io.wgfabric.agent.paths.PathSelector.SWITCH_GRACE;
 import static io.wgfabric.agent.paths.PathSelector.initiates;
 import static io.wgfabric.agent.paths.PathSelector.isDirectlyReachable;
 
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
@@ -140,7 +140,7 @@ final class PeerPathEvaluation {
         long received = 0;
         long sent = 0;
         for (InterfaceSlot slot : InterfaceSlot.values()) {
-            ObservedPeer entry = actual.slot(
+            ObservedPeerState entry = actual.slot(
                             slot == InterfaceSlot.MAIN ? ObservedWireGuardState.MAIN : ObservedWireGuardState.SPARE)
                     .peers()
                     .get(peer.keys().key(slot));
@@ -165,7 +165,7 @@ final class PeerPathEvaluation {
 
     /** Returns whether WireGuard's allowed IPs currently route a peer's packets to the given next hop. */
     private boolean routesVia(Member nextHop, Member peer) {
-        ObservedPeer entry = actual.main().peers().get(nextHop.keys().main());
+        ObservedPeerState entry = actual.main().peers().get(nextHop.keys().main());
         return entry != null
                 && peer.addresses().stream()
                         .anyMatch(address -> entry.allowedIps().stream()

@@ -100,7 +100,7 @@ public final class HandshakeRateLimiter {
     }
 
     private static boolean hasHandshake(PeerOnInterface peerSlot, ObservedWireGuardState actual) {
-        ObservedPeer entry = actual.slot(peerSlot.slot()).peers().get(peerSlot.key());
+        ObservedPeerState entry = actual.slot(peerSlot.slot()).peers().get(peerSlot.key());
         return entry != null && entry.lastHandshake() != null;
     }
 
@@ -151,7 +151,7 @@ public final class HandshakeRateLimiter {
     }
 
     private static boolean isAwaitingHandshake(PeerOnInterface peerSlot, ObservedWireGuardState actual) {
-        ObservedPeer entry = actual.slot(peerSlot.slot()).peers().get(peerSlot.key());
+        ObservedPeerState entry = actual.slot(peerSlot.slot()).peers().get(peerSlot.key());
         return entry != null && entry.lastHandshake() == null;
     }
 

@@ -27,7 +27,7 @@ final class InterfaceDiff {
     private final int slot;
     private final DesiredWireGuardState desired;
     private final InterfaceKeyAndPort key;
-    private final ObservedInterface actual;
+    private final ObservedInterfaceState actual;
     private final Instant now;
     private final boolean rekeys;
     private final boolean stillInUse;
@@ -38,7 +38,7 @@ final class InterfaceDiff {
             int slot,
             DesiredWireGuardState desired,
             InterfaceKeyAndPort key,
-            ObservedInterface actual,
+            ObservedInterfaceState actual,
             KeyRotationInterfaceSelector assignment,
             Instant now) {
         this.slot = slot;
@@ -65,7 +65,7 @@ final class InterfaceDiff {
     private @Nullable PresharedKey selectPsk(
             DesiredPeer peer, PublicKey peerKey, KeyRotationInterfaceSelector assignment) {
         PresharedKey desiredPsk = peer.psk(slot);
-        ObservedPeer entry = rekeys ? null : actual.peers().get(peerKey);
+        ObservedPeerState entry = rekeys ? null : actual.peers().get(peerKey);
         if (entry == null) {
             return desiredPsk;
         }
@@ -135,7 +135,7 @@ final class InterfaceDiff {
             }
         });
         desiredPeers.forEach((peerKey, config) -> {
-            ObservedPeer peer = actual.peers().get(peerKey);
+            ObservedPeerState peer = actual.peers().get(peerKey);
             if (peer != null) {
                 updatePeer(config, peer, owners, changes);
             }
@@ -155,7 +155,7 @@ final class InterfaceDiff {
     }
 
     private void updatePeer(
-            PeerConfig config, ObservedPeer peer, Map<Prefix, PublicKey> owners, List<WireGuardChange> changes) {
+            PeerConfig config, ObservedPeerState peer, Map<Prefix, PublicKey> owners, List<WireGuardChange> changes) {
         boolean hasExtraPrefixes = peer.allowedIps().stream()
                 .anyMatch(prefix -> Objects.equals(config.key(), owners.get(prefix))
                         && !config.allowedIps().contains(prefix));

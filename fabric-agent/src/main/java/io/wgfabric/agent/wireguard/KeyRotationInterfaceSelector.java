@@ -86,13 +86,13 @@ final class KeyRotationInterfaceSelector {
     }
 
     private boolean hasLiveSession(@Nullable PublicKey key, int slot) {
-        ObservedPeer entry = key == null ? null : actual.slot(slot).peers().get(key);
+        ObservedPeerState entry = key == null ? null : actual.slot(slot).peers().get(key);
         return entry != null && entry.isLive(now);
     }
 
     private boolean isConfigurable(DesiredPeer peer, int slot) {
         PublicKey key = peer.key(slot);
-        ObservedPeer entry = key == null ? null : actual.slot(slot).peers().get(key);
+        ObservedPeerState entry = key == null ? null : actual.slot(slot).peers().get(key);
         return peer.psk(slot) != null
                 || (entry != null && (needsRekey(slot) || !entry.presharedKey().isNone()));
     }

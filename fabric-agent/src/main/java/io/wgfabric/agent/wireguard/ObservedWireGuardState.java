@@ -4,7 +4,7 @@ import io.wgfabric.api.net.PublicKey;
 import java.util.Set;
 
 /** The observed state of this node's WireGuard interfaces. The spare exists only during a key rotation. */
-public record ObservedWireGuardState(ObservedInterface main, ObservedInterface spare) {
+public record ObservedWireGuardState(ObservedInterfaceState main, ObservedInterfaceState spare) {
     /** The index of the node's main WireGuard interface. It carries all traffic except during key rotations. */
     public static final int MAIN = 0;
 
@@ -12,7 +12,7 @@ public record ObservedWireGuardState(ObservedInterface main, ObservedInterface s
     public static final int SPARE = 1;
 
     /** Returns the state of one of the node's two WireGuard interfaces, {@link #MAIN} or {@link #SPARE}. */
-    public ObservedInterface slot(int slot) {
+    public ObservedInterfaceState slot(int slot) {
         return slot == MAIN ? main : spare;
     }
 

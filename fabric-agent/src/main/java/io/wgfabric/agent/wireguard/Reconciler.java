@@ -69,14 +69,14 @@ public final class Reconciler {
      */
     private static void retireSpare(
             DesiredWireGuardState desired,
-            ObservedInterface spare,
+            ObservedInterfaceState spare,
             KeyRotationInterfaceSelector assignment,
             Instant now,
             List<WireGuardChange> changes) {
         Set<Prefix> memberPrefixes = new TreeSet<>();
         desired.peers().forEach(peer -> memberPrefixes.addAll(peer.allowedIps()));
         boolean inUse = assignment.isStillInUse(SPARE);
-        for (Map.Entry<PublicKey, ObservedPeer> peer : spare.peers().entrySet()) {
+        for (Map.Entry<PublicKey, ObservedPeerState> peer : spare.peers().entrySet()) {
             if (Collections.disjoint(peer.getValue().allowedIps(), memberPrefixes)) {
                 changes.add(new WireGuardChange.RemovePeer(SPARE, peer.getKey()));
                 continue;
@@ -124,7 +124,7 @@ public final class Reconciler {
     }
 
     private static void removeRoutes(
-            DesiredWireGuardState desired, ObservedInterface main, List<WireGuardChange> changes) {
+            DesiredWireGuardState desired, ObservedInterfaceState main, List<WireGuardChange> changes) {
         Map<Prefix, IpRoute> desiredRoutes = poolRoutes(desired);
         for (Prefix prefix : main.routes().keySet()) {
             if (!desiredRoutes.containsKey(prefix)) {

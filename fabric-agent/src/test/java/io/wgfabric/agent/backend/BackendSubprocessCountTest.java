@@ -8,8 +8,8 @@ import io.wgfabric.agent.routing.Iproute2Client;
 import io.wgfabric.agent.routing.Iproute2Client.LinkSnapshot;
 import io.wgfabric.agent.routing.Iproute2Client.LinkState;
 import io.wgfabric.agent.wireguard.IpRoute;
-import io.wgfabric.agent.wireguard.ObservedInterface;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.net.Address;
@@ -93,7 +93,7 @@ class BackendSubprocessCountTest {
         assertEquals(3, all.main().peers().size());
 
         for (PublicKey key : all.main().peers().keySet()) {
-            ObservedInterface filtered = node.backend().read(Set.of(key)).main();
+            ObservedInterfaceState filtered = node.backend().read(Set.of(key)).main();
 
             assertEquals(Set.of(key), filtered.peers().keySet());
             assertEquals(all.main().publicKey(), filtered.publicKey());
@@ -101,8 +101,10 @@ class BackendSubprocessCountTest {
         }
     }
 
-    private static List<Set<Prefix>> allowedIps(ObservedInterface iface) {
-        return iface.peers().values().stream().map(ObservedPeer::allowedIps).toList();
+    private static List<Set<Prefix>> allowedIps(ObservedInterfaceState iface) {
+        return iface.peers().values().stream()
+                .map(ObservedPeerState::allowedIps)
+                .toList();
     }
 
     @Test

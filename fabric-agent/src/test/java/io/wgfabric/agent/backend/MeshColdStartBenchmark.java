@@ -7,8 +7,8 @@ import io.wgfabric.agent.wireguard.DesiredPeer;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.HandshakeRateLimiter;
 import io.wgfabric.agent.wireguard.InterfaceKeyAndPort;
-import io.wgfabric.agent.wireguard.ObservedInterface;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.agent.wireguard.Reconciler;
@@ -82,7 +82,7 @@ final class MeshColdStartBenchmark implements AutoCloseable {
         final HandshakeRateLimiter pacer;
         final Map<PublicKey, Long> connectMillis = new ConcurrentHashMap<>();
         final WireGuardBackend backend;
-        ObservedInterface link = ObservedInterface.absent();
+        ObservedInterfaceState link = ObservedInterfaceState.absent();
 
         Node(int number) {
             this.number = number;
@@ -146,7 +146,7 @@ final class MeshColdStartBenchmark implements AutoCloseable {
                 }
             });
             ObservedWireGuardState actual = new ObservedWireGuardState(
-                    new ObservedInterface(
+                    new ObservedInterfaceState(
                             true,
                             true,
                             link.mtu(),
@@ -155,7 +155,7 @@ final class MeshColdStartBenchmark implements AutoCloseable {
                             link.addresses(),
                             wireGuard.peers(),
                             link.routes()),
-                    ObservedInterface.absent());
+                    ObservedInterfaceState.absent());
             DesiredWireGuardState target = paced ? pacer.pace(desired, actual, now) : desired;
             backend.apply(Reconciler.reconcile(target, actual, now).changes());
             backend.apply(pacer.retry(target, actual, backend::read, now));
@@ -236,7 +236,7 @@ final class MeshColdStartBenchmark implements AutoCloseable {
         double cpuSeconds = cpuSeconds() - before;
         long bytes = nodes.stream()
                 .flatMap(node -> node.readState().peers().values().stream())
-                .mapToLong(ObservedPeer::sentBytes)
+                .mapToLong(ObservedPeerState::sentBytes)
                 .sum();
         long[] times = nodes.stream()
                 .flatMap(node -> node.connectMillis.values().stream())

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.KeyRotationStateFixture;
-import io.wgfabric.agent.wireguard.ObservedInterface;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.Reconciler;
@@ -107,13 +107,14 @@ class UserspaceCrashRecoveryTest {
         return new ObservedWireGuardState(withoutCounters(network.main()), withoutCounters(network.spare()));
     }
 
-    private static ObservedInterface withoutCounters(ObservedInterface iface) {
-        TreeMap<PublicKey, ObservedPeer> peers = new TreeMap<>();
+    private static ObservedInterfaceState withoutCounters(ObservedInterfaceState iface) {
+        TreeMap<PublicKey, ObservedPeerState> peers = new TreeMap<>();
         iface.peers()
                 .forEach((key, peer) -> peers.put(
                         key,
-                        new ObservedPeer(peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), null, 0, 0)));
-        return new ObservedInterface(
+                        new ObservedPeerState(
+                                peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), null, 0, 0)));
+        return new ObservedInterfaceState(
                 iface.exists(),
                 iface.up(),
                 iface.mtu(),

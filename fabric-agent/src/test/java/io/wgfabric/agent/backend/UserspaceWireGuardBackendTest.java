@@ -13,8 +13,8 @@ import io.wgfabric.agent.routing.Iproute2Client;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.agent.wireguard.InterfaceKeyAndPort;
-import io.wgfabric.agent.wireguard.ObservedInterface;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
@@ -132,7 +132,7 @@ class UserspaceWireGuardBackendTest {
             for (Node node : List.of(a, b)) {
                 node.psk = testPsk(round);
                 node.reconcile();
-                ObservedPeer peer =
+                ObservedPeerState peer =
                         node.backend().read().main().peers().values().iterator().next();
                 assertEquals(testPsk(round), peer.presharedKey());
                 assertEquals(List.of(), node.reconcile().changes());
@@ -237,7 +237,7 @@ class UserspaceWireGuardBackendTest {
         a.backend().tearDown();
         a.backend().tearDown();
         assertEquals(
-                new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent()),
+                new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent()),
                 a.backend().read());
         assertFalse(Files.exists(socket(a.interfaceName)));
         Awaitility.await().until(() -> a.processes("wireguard-go").isEmpty());

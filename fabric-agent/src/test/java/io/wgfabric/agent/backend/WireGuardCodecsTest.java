@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.ProcessRunner;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.PeerConfig;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
@@ -67,7 +67,7 @@ class WireGuardCodecsTest {
         WireGuardState state = parse(response);
         assertEquals(PUBLIC, state.publicKey());
         assertEquals(51820, state.listenPort());
-        ObservedPeer peer = new ObservedPeer(
+        ObservedPeerState peer = new ObservedPeerState(
                 Set.of(V4, V6), Endpoint.parse("[fe80::1]:51820"), 25, Instant.ofEpochSecond(7, 9), 13, 11);
         assertEquals(peer, state.peers().get(PEER));
         assertFalse(text(response).contains(hex));
@@ -86,7 +86,7 @@ class WireGuardCodecsTest {
                 + "\npreshared_key=" + hex + "\nerrno=0\n\n");
         WireGuardState userspace = parse(response);
         assertEquals(
-                new ObservedPeer(Set.of(), null, 0, null, 0, 0, key),
+                new ObservedPeerState(Set.of(), null, 0, null, 0, 0, key),
                 userspace.peers().get(PUBLIC));
         assertEquals(2, userspace.peers().size());
         assertFalse(text(response).contains(hex));
@@ -97,10 +97,11 @@ class WireGuardCodecsTest {
                 + "\t(none)\t(none)\t0\t0\t0\toff\n");
         WireGuardState tool = WgToolCodec.parse(dump);
         assertEquals(
-                new ObservedPeer(Set.of(), null, 0, null, 0, 0, key),
+                new ObservedPeerState(Set.of(), null, 0, null, 0, 0, key),
                 tool.peers().get(PUBLIC));
         assertEquals(
-                new ObservedPeer(Set.of(), null, 0, null, 0, 0), tool.peers().get(PEER));
+                new ObservedPeerState(Set.of(), null, 0, null, 0, 0),
+                tool.peers().get(PEER));
         String scrubbed = text(dump);
         assertFalse(scrubbed.contains("\t" + base64), scrubbed);
         assertFalse(tool.toString().contains(base64), tool.toString());
@@ -157,10 +158,12 @@ class WireGuardCodecsTest {
         WireGuardState state = WgToolCodec.parse(dump);
         assertEquals(PUBLIC, state.publicKey());
         assertEquals(
-                new ObservedPeer(Set.of(V4, V6), Endpoint.parse("192.0.2.1:1"), 25, Instant.ofEpochSecond(7), 13, 11),
+                new ObservedPeerState(
+                        Set.of(V4, V6), Endpoint.parse("192.0.2.1:1"), 25, Instant.ofEpochSecond(7), 13, 11),
                 state.peers().get(PEER));
         assertEquals(
-                new ObservedPeer(Set.of(), null, 0, null, 0, 0), state.peers().get(PUBLIC));
+                new ObservedPeerState(Set.of(), null, 0, null, 0, 0),
+                state.peers().get(PUBLIC));
         assertFalse(text(dump).contains(PRIVATE));
     }
 

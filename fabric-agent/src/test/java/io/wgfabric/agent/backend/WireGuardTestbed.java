@@ -7,7 +7,7 @@ import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.agent.wireguard.DesiredPeer;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.InterfaceKeyAndPort;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
@@ -281,7 +281,7 @@ public final class WireGuardTestbed implements AutoCloseable {
 
         /** Reconciles the node as if all idle WireGuard sessions had expired. */
         void reconcileAfterSessionExpiry() {
-            reconcile(Instant.now().plus(ObservedPeer.SESSION_LIFETIME).plusSeconds(1));
+            reconcile(Instant.now().plus(ObservedPeerState.SESSION_LIFETIME).plusSeconds(1));
         }
 
         private ReconcilePlan reconcile(Instant now) {

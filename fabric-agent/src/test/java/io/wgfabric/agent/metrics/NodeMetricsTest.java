@@ -5,7 +5,7 @@ import static io.wgfabric.agent.TestFixtures.testKey;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
@@ -100,10 +100,10 @@ class NodeMetricsTest {
     }
 
     private static long totalAfter(TrafficCounter counter, Map<Integer, Long> received) {
-        Map<PublicKey, ObservedPeer> peers = received.entrySet().stream()
+        Map<PublicKey, ObservedPeerState> peers = received.entrySet().stream()
                 .collect(Collectors.toMap(
                         entry -> testKey(entry.getKey()),
-                        entry -> new ObservedPeer(Set.of(), null, 0, null, entry.getValue(), 0)));
+                        entry -> new ObservedPeerState(Set.of(), null, 0, null, entry.getValue(), 0)));
         return counter.update(mainOnly(null, peers)).received();
     }
 

@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.wgfabric.agent.paths.PeerPath;
-import io.wgfabric.agent.wireguard.ObservedInterface;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
@@ -32,16 +32,16 @@ import org.junit.jupiter.api.Test;
 class PeerStatsTest {
     private static final Instant NOW = Instant.parse("2026-01-02T03:04:05Z");
 
-    private static ObservedInterface slot(ObservedPeer... peers) {
-        Map<PublicKey, ObservedPeer> byKey = new HashMap<>();
-        for (ObservedPeer peer : peers) {
+    private static ObservedInterfaceState slot(ObservedPeerState... peers) {
+        Map<PublicKey, ObservedPeerState> byKey = new HashMap<>();
+        for (ObservedPeerState peer : peers) {
             byKey.put(testKey(byKey.size() + 1), peer);
         }
         return upInterface(null, byKey);
     }
 
-    private static ObservedPeer peer(@Nullable Instant handshake, long received, long sent) {
-        return new ObservedPeer(Set.of(), null, 0, handshake, received, sent);
+    private static ObservedPeerState peer(@Nullable Instant handshake, long received, long sent) {
+        return new ObservedPeerState(Set.of(), null, 0, handshake, received, sent);
     }
 
     @Test
@@ -61,7 +61,7 @@ class PeerStatsTest {
     @Test
     void omitsAgesWithoutHandshakes() {
         PeerStats stats =
-                PeerStats.of(new ObservedWireGuardState(slot(peer(null, 0, 92)), ObservedInterface.absent()), NOW);
+                PeerStats.of(new ObservedWireGuardState(slot(peer(null, 0, 92)), ObservedInterfaceState.absent()), NOW);
 
         assertEquals(new PeerStats(0, new TrafficStats(null, null, 0, 92), List.of()), stats);
     }
@@ -69,7 +69,7 @@ class PeerStatsTest {
     @Test
     void futureHandshakeHasAgeZero() {
         PeerStats stats = PeerStats.of(
-                new ObservedWireGuardState(slot(peer(NOW.plusSeconds(9), 1, 1)), ObservedInterface.absent()), NOW);
+                new ObservedWireGuardState(slot(peer(NOW.plusSeconds(9), 1, 1)), ObservedInterfaceState.absent()), NOW);
 
         assertEquals(new PeerStats(1, new TrafficStats(0L, 0L, 1, 1), List.of()), stats);
     }

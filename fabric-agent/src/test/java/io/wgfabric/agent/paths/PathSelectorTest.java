@@ -11,8 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.wireguard.ObservedInterface;
-import io.wgfabric.agent.wireguard.ObservedPeer;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -95,7 +95,7 @@ class PathSelectorTest {
     private final class TestNode {
         private final PathSelector paths = new PathSelector();
         private final Member self;
-        private final Map<PublicKey, ObservedPeer> peers = new HashMap<>();
+        private final Map<PublicKey, ObservedPeerState> peers = new HashMap<>();
         private final Map<NodeId, PingResult> pings = new HashMap<>();
 
         TestNode(Member self) {
@@ -103,13 +103,13 @@ class PathSelectorTest {
         }
 
         void session(Member other, Instant handshake, long received) {
-            peers.put(other.keys().main(), new ObservedPeer(Set.of(), null, 0, handshake, received, 0));
+            peers.put(other.keys().main(), new ObservedPeerState(Set.of(), null, 0, handshake, received, 0));
         }
 
         void addRoute(Member nextHop, Member other, Instant handshake) {
             Set<Prefix> prefixes = new TreeSet<>();
             other.addresses().forEach(address -> prefixes.add(address.toPrefix()));
-            peers.put(nextHop.keys().main(), new ObservedPeer(prefixes, null, 0, handshake, 1, 0));
+            peers.put(nextHop.keys().main(), new ObservedPeerState(prefixes, null, 0, handshake, 1, 0));
         }
 
         PeerPath pathTo(Member other, Member... others) {
@@ -561,7 +561,7 @@ class PathSelectorTest {
     void usesDirectPathWhenNoRelayExists() {
         Netmap withoutRelays = netmapOf(5, POOLS, List.of(left, right));
         ObservedWireGuardState actual =
-                new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent());
+                new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent());
         Map<NodeId, PeerPath> all =
                 new PathSelector().select(withoutRelays, left, actual, node -> PingResult.NONE, now);
         assertTrue(all.get(right.id()) instanceof PeerPath.Direct);

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.backend.WireGuardTestbed;
 import io.wgfabric.agent.backend.WireGuardTestbed.Node;
-import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.WireGuardChange;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -128,11 +128,11 @@ class LinkMonitorTest {
                 "ip link set dev " + name + " mtu 1300",
                 "ip route flush table 5181 dev " + name,
                 "ip link set dev " + name + " down")) {
-            ObservedInterface original = a.backend().read().main();
+            ObservedInterfaceState original = a.backend().read().main();
             a.run(command.split(" ", -1));
             await(command).until(() -> !a.reconcile().changes().isEmpty());
             await(command).until(() -> a.reconcile().changes().isEmpty());
-            ObservedInterface repaired = a.backend().read().main();
+            ObservedInterfaceState repaired = a.backend().read().main();
             assertEquals(original.addresses(), repaired.addresses(), command);
             assertEquals(original.mtu(), repaired.mtu(), command);
             assertEquals(original.routes(), repaired.routes(), command);

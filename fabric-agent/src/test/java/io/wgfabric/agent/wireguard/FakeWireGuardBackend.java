@@ -30,7 +30,7 @@ public final class FakeWireGuardBackend
 
         int port;
         final Set<Address> addresses = new TreeSet<>();
-        final Map<PublicKey, ObservedPeer> peers = new TreeMap<>();
+        final Map<PublicKey, ObservedPeerState> peers = new TreeMap<>();
         final Map<Prefix, IpRoute> routes = new TreeMap<>();
     }
 
@@ -42,7 +42,7 @@ public final class FakeWireGuardBackend
     static FakeWireGuardBackend of(ObservedWireGuardState state) {
         FakeWireGuardBackend backend = new FakeWireGuardBackend();
         for (int slot = 0; slot < 2; slot++) {
-            ObservedInterface actual = state.slot(slot);
+            ObservedInterfaceState actual = state.slot(slot);
             if (actual.exists()) {
                 FakeInterface iface = new FakeInterface();
                 iface.up = actual.up();
@@ -63,11 +63,11 @@ public final class FakeWireGuardBackend
         return new ObservedWireGuardState(read(0), read(1));
     }
 
-    private ObservedInterface read(int slot) {
+    private ObservedInterfaceState read(int slot) {
         FakeInterface iface = interfaces.get(slot);
         return iface == null
-                ? ObservedInterface.absent()
-                : new ObservedInterface(
+                ? ObservedInterfaceState.absent()
+                : new ObservedInterfaceState(
                         true, iface.up, iface.mtu, iface.key, iface.port, iface.addresses, iface.peers, iface.routes);
     }
 
@@ -101,7 +101,7 @@ public final class FakeWireGuardBackend
 
     public void handshake(int slot, PublicKey peer, Instant time) {
         FakeInterface iface = interfaces.get(slot);
-        ObservedPeer old = iface == null ? null : iface.peers.get(peer);
+        ObservedPeerState old = iface == null ? null : iface.peers.get(peer);
         if (iface != null && old != null) {
             iface.peers.put(peer, with(old, time, old.presharedKey()));
         }
@@ -174,7 +174,7 @@ public final class FakeWireGuardBackend
         revokePrefixes(iface, peer.allowedIps());
         iface.peers.put(
                 peer.key(),
-                new ObservedPeer(
+                new ObservedPeerState(
                         peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), null, 0, 0, peer.presharedKey()));
     }
 
@@ -186,21 +186,21 @@ public final class FakeWireGuardBackend
         });
     }
 
-    private static ObservedPeer with(
-            ObservedPeer peer, Set<Prefix> allowed, @Nullable Endpoint endpoint, int keepalive) {
-        return new ObservedPeer(allowed, endpoint, keepalive, peer.lastHandshake(), 0, 0, peer.presharedKey());
+    private static ObservedPeerState with(
+            ObservedPeerState peer, Set<Prefix> allowed, @Nullable Endpoint endpoint, int keepalive) {
+        return new ObservedPeerState(allowed, endpoint, keepalive, peer.lastHandshake(), 0, 0, peer.presharedKey());
     }
 
-    private static ObservedPeer with(ObservedPeer peer, @Nullable Instant handshake, PresharedKey psk) {
-        return new ObservedPeer(peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), handshake, 0, 0, psk);
+    private static ObservedPeerState with(ObservedPeerState peer, @Nullable Instant handshake, PresharedKey psk) {
+        return new ObservedPeerState(peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), handshake, 0, 0, psk);
     }
 
-    private void putPeer(WireGuardChange change, PublicKey key, ObservedPeer peer) {
+    private void putPeer(WireGuardChange change, PublicKey key, ObservedPeerState peer) {
         interfaceFor(change).peers.put(key, peer);
     }
 
-    private ObservedPeer peer(WireGuardChange change, PublicKey key) {
-        ObservedPeer peer = interfaceFor(change).peers.get(key);
+    private ObservedPeerState peer(WireGuardChange change, PublicKey key) {
+        ObservedPeerState peer = interfaceFor(change).peers.get(key);
         if (peer == null) {
             throw new AssertionError("peer does not exist for change " + change);
         }
@@ -216,7 +216,7 @@ public final class FakeWireGuardBackend
     @Override
     public void addAllowedIps(WireGuardChange.AddAllowedIps change) {
         revokePrefixes(interfaceFor(change), change.added());
-        ObservedPeer peer = peer(change, change.key());
+        ObservedPeerState peer = peer(change, change.key());
         Set<Prefix> allowed = new TreeSet<>(peer.allowedIps());
         allowed.addAll(change.added());
         putPeer(change, change.key(), with(peer, allowed, peer.endpoint(), peer.keepaliveSeconds()));
@@ -225,25 +225,25 @@ public final class FakeWireGuardBackend
     @Override
     public void replaceAllowedIps(WireGuardChange.ReplaceAllowedIps change) {
         revokePrefixes(interfaceFor(change), change.allowedIps());
-        ObservedPeer peer = peer(change, change.key());
+        ObservedPeerState peer = peer(change, change.key());
         putPeer(change, change.key(), with(peer, change.allowedIps(), peer.endpoint(), peer.keepaliveSeconds()));
     }
 
     @Override
     public void setEndpoint(WireGuardChange.SetEndpoint change) {
-        ObservedPeer peer = peer(change, change.key());
+        ObservedPeerState peer = peer(change, change.key());
         putPeer(change, change.key(), with(peer, peer.allowedIps(), change.endpoint(), peer.keepaliveSeconds()));
     }
 
     @Override
     public void setKeepalive(WireGuardChange.SetKeepalive change) {
-        ObservedPeer peer = peer(change, change.key());
+        ObservedPeerState peer = peer(change, change.key());
         putPeer(change, change.key(), with(peer, peer.allowedIps(), peer.endpoint(), change.seconds()));
     }
 
     @Override
     public void setPresharedKey(WireGuardChange.SetPresharedKey change) {
-        ObservedPeer old = peer(change, change.key());
+        ObservedPeerState old = peer(change, change.key());
         putPeer(change, change.key(), with(old, old.lastHandshake(), change.presharedKey()));
     }
 

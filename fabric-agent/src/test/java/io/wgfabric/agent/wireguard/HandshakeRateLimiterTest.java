@@ -44,7 +44,7 @@ class HandshakeRateLimiterTest {
     }
 
     private ObservedWireGuardState actual(@Nullable Instant handshake) {
-        return mainOnly(null, Map.of(peerKey, new ObservedPeer(ALLOWED, ENDPOINT, 25, handshake, 0, 148)));
+        return mainOnly(null, Map.of(peerKey, new ObservedPeerState(ALLOWED, ENDPOINT, 25, handshake, 0, 148)));
     }
 
     private int retriesAt(boolean initiator, @Nullable Instant handshake, long millis) {
@@ -117,10 +117,10 @@ class HandshakeRateLimiterTest {
 
     /** Returns a state in which all peers are configured and the given ones have completed a handshake. */
     private static ObservedWireGuardState withHandshakes(Set<Integer> numbers) {
-        Map<PublicKey, ObservedPeer> peers = new HashMap<>();
+        Map<PublicKey, ObservedPeerState> peers = new HashMap<>();
         for (int number = 0; number < PEER_COUNT; number++) {
             Instant handshake = numbers.contains(number) ? START : null;
-            peers.put(KEYS.get(number), new ObservedPeer(peer(number).allowedIps(), ENDPOINT, 0, handshake, 0, 0));
+            peers.put(KEYS.get(number), new ObservedPeerState(peer(number).allowedIps(), ENDPOINT, 0, handshake, 0, 0));
         }
         return mainOnly(null, peers);
     }

@@ -157,8 +157,8 @@ class ReconcilerPropertyTest {
                 continue;
             }
             for (DesiredPeer peer : desired.peers()) {
-                ObservedPeer old = entry(before, slot, peer);
-                ObservedPeer current = entry(after, slot, peer);
+                ObservedPeerState old = entry(before, slot, peer);
+                ObservedPeerState current = entry(after, slot, peer);
                 if (old != null && current != null) {
                     assertEquals(old.lastHandshake(), current.lastHandshake(), context);
                 }
@@ -198,13 +198,13 @@ class ReconcilerPropertyTest {
                         key.privateKey().publicKey(), before.slot(slot).publicKey());
     }
 
-    private static @Nullable ObservedPeer entry(ObservedWireGuardState network, int slot, DesiredPeer peer) {
+    private static @Nullable ObservedPeerState entry(ObservedWireGuardState network, int slot, DesiredPeer peer) {
         PublicKey key = peer.key(slot);
         return key == null ? null : network.slot(slot).peers().get(key);
     }
 
     private static boolean hasPresharedKey(ObservedWireGuardState network, int slot, DesiredPeer peer) {
-        ObservedPeer entry = entry(network, slot, peer);
+        ObservedPeerState entry = entry(network, slot, peer);
         return entry != null && !entry.presharedKey().isNone();
     }
 
@@ -216,7 +216,7 @@ class ReconcilerPropertyTest {
 
     private static boolean isLive(
             ObservedWireGuardState network, int slot, DesiredPeer peer, Prefix prefix, Instant now) {
-        ObservedPeer entry = entry(network, slot, peer);
+        ObservedPeerState entry = entry(network, slot, peer);
         return entry != null && entry.isLive(now) && entry.allowedIps().contains(prefix);
     }
 
@@ -224,7 +224,7 @@ class ReconcilerPropertyTest {
             DesiredWireGuardState desired, ObservedWireGuardState after, Instant now, String context) {
         for (int slot = 0; slot < 2; slot++) {
             InterfaceKeyAndPort ownKey = desired.slot(slot);
-            ObservedInterface actual = after.slot(slot);
+            ObservedInterfaceState actual = after.slot(slot);
             if (ownKey == null && actual.exists()) {
                 assertSpareIsDraining(desired, actual, now, context);
                 continue;
@@ -242,7 +242,7 @@ class ReconcilerPropertyTest {
                 if (ownKey != null && key != null && (psk != null || hasPresharedKey(after, slot, peer))) {
                     expectedPeers.put(key, peer.allowedIps());
                 }
-                ObservedPeer entry = key == null ? null : actual.peers().get(key);
+                ObservedPeerState entry = key == null ? null : actual.peers().get(key);
                 if (entry != null && psk != null) {
                     assertEquals(psk, entry.presharedKey(), context);
                 }
@@ -257,11 +257,11 @@ class ReconcilerPropertyTest {
     }
 
     private static void assertSpareIsDraining(
-            DesiredWireGuardState desired, ObservedInterface slot, Instant now, String context) {
+            DesiredWireGuardState desired, ObservedInterfaceState slot, Instant now, String context) {
         assertTrue(slot.peers().values().stream().anyMatch(entry -> entry.isLive(now)), context);
         Set<Prefix> memberPrefixes = new TreeSet<>();
         desired.peers().forEach(peer -> memberPrefixes.addAll(peer.allowedIps()));
-        for (ObservedPeer entry : slot.peers().values()) {
+        for (ObservedPeerState entry : slot.peers().values()) {
             assertTrue(entry.allowedIps().stream().anyMatch(memberPrefixes::contains), context);
             assertEquals(0, entry.keepaliveSeconds(), context);
         }

@@ -62,8 +62,8 @@ class ReconcilerTest {
         return plan;
     }
 
-    private ObservedPeer peer(int slot, PublicKey key) {
-        ObservedPeer peer = backend.read().slot(slot).peers().get(key);
+    private ObservedPeerState peer(int slot, PublicKey key) {
+        ObservedPeerState peer = backend.read().slot(slot).peers().get(key);
         assertNotNull(peer);
         return peer;
     }
@@ -84,7 +84,7 @@ class ReconcilerTest {
         assertEquals(25, peer(0, PEER_MAIN).keepaliveSeconds());
         backend.tearDown();
         apply(network(MAIN, null, asResponder(0)));
-        assertEquals(new ObservedPeer(PEER_IPS, null, 0, null, 0, 0), peer(0, PEER_MAIN));
+        assertEquals(new ObservedPeerState(PEER_IPS, null, 0, null, 0, 0), peer(0, PEER_MAIN));
     }
 
     @Test

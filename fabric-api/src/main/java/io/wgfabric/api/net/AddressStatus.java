@@ -31,7 +31,9 @@ public record AddressStatus(
         RESERVED,
         /** The address is reserved for a join token. The node that joins with that token gets it. */
         HELD,
-        /** The address was released recently and is not reused until {@link ClusterLimits#ADDRESS_COOL_DOWN} has passed. */
+        /**
+         * The address was released recently and is not reused until {@link ClusterLimits#ADDRESS_COOL_DOWN} has passed.
+         */
         RESTING,
         /** The address can be allocated to any node. */
         FREE

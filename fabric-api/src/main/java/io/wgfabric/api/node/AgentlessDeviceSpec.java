@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param addresses the device's existing addresses, at most one per family; empty to allocate one of each family
  * @param routes the subnet routes of the device, which are approved immediately
  * @param sameSite see {@code Command.ApproveRoutes}
- * @param ttl how long until the device is removed, from 1 second to {@code ClusterLimits.MAX_DEVICE_TTL}; null for no expiry
+ * @param ttl how long until the device is removed, from 1 second to {@code ClusterLimits.MAX_DEVICE_TTL}; null for no
+ *     expiry
  * @param presharedKey the encrypted PSK that the device shares with the gateways; null for none
  */
 public record AgentlessDeviceSpec(

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * The cluster-wide settings for topology and automatic key rotation.
  *
  * @param rotateEvery the key age at which a node's keys are rotated automatically, from
- *     {@link ClusterLimits#MIN_KEY_ROTATION_INTERVAL} to {@link ClusterLimits#MAX_KEY_ROTATION_INTERVAL}; null to disable automatic
- *     rotation
+ *     {@link ClusterLimits#MIN_KEY_ROTATION_INTERVAL} to {@link ClusterLimits#MAX_KEY_ROTATION_INTERVAL}; null to
+ *     disable automatic rotation
  */
 public record MeshSettings(Topology topology, @Nullable Duration rotateEvery) {
     /** The default settings: a full mesh without automatic key rotation. */

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param hub whether the node forwards traffic between nodes that have no direct tunnel; null for the default, which is
  *     true for a manager and false for a peer
- * @param offered the subnet routes that the node advertises, at most {@link ClusterLimits#MAX_ROUTES}; advertising a cluster
- *     pool signals that it is willing to be a hub
+ * @param offered the subnet routes that the node advertises, at most {@link ClusterLimits#MAX_ROUTES}; advertising a
+ *     cluster pool signals that it is willing to be a hub
  * @param approved the advertised routes that an operator has approved
  * @param standby the approved routes for which another router of the same site is currently active; null for none
  * @param gateway for a device, its current gateway; for a gateway, its own ID; otherwise null

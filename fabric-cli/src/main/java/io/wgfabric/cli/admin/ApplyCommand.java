@@ -59,7 +59,7 @@ public final class ApplyCommand extends AbstractApiCommand {
 
     @Override
     protected void run() throws IOException {
-        ClusterConfig desired = ClusterConfig.read(file);
+        DeclarativeClusterConfig desired = DeclarativeClusterConfig.read(file);
         ConfigChangePlan plan = new ConfigChangePlan(new CurrentClusterConfig(client.api()), desired);
         List<ConfigChangePlan.Step> steps = plan.steps();
         List<String> lines = steps.stream().map(ConfigChangePlan.Step::text).toList();
@@ -110,7 +110,7 @@ public final class ApplyCommand extends AbstractApiCommand {
     }
 
     /** Checks that the caller will remain an admin. Losing that role would leave the file half applied. */
-    private void requireRetainedAdmin(ClusterConfig desired) throws IOException {
+    private void requireRetainedAdmin(DeclarativeClusterConfig desired) throws IOException {
         SessionInfo session = client.api().getSignInOptions().value().session();
         String admin = Operator.AccessLevel.ADMIN.text();
         if (session == null || !session.access().equals(admin)) {
@@ -185,7 +185,7 @@ public final class ApplyCommand extends AbstractApiCommand {
     public static final class ExportCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            JsonNode cluster = ClusterConfig.toTree(new CurrentClusterConfig(client.api()).export());
+            JsonNode cluster = DeclarativeClusterConfig.toTree(new CurrentClusterConfig(client.api()).export());
             printer.print(cluster, () -> YamlCodec.format(cluster));
         }
     }

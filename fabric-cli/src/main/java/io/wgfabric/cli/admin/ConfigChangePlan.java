@@ -1,6 +1,6 @@
 package io.wgfabric.cli.admin;
 
-import static io.wgfabric.cli.admin.ClusterConfig.orEmpty;
+import static io.wgfabric.cli.admin.DeclarativeClusterConfig.orEmpty;
 
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
@@ -11,10 +11,10 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Operator;
-import io.wgfabric.cli.admin.ClusterConfig.DnsConfig;
-import io.wgfabric.cli.admin.ClusterConfig.MeshConfig;
-import io.wgfabric.cli.admin.ClusterConfig.NodeConfig;
-import io.wgfabric.cli.admin.ClusterConfig.TokenConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.DnsConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.MeshConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.NodeConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.ApiRequests;
@@ -57,7 +57,7 @@ final class ConfigChangePlan {
     private final List<String> notes = new ArrayList<>();
     private @Nullable AccessPolicy testablePolicy;
 
-    ConfigChangePlan(CurrentClusterConfig live, ClusterConfig file) {
+    ConfigChangePlan(CurrentClusterConfig live, DeclarativeClusterConfig file) {
         this.live = live;
         SortedMap<String, NodeConfig> nodes = new TreeMap<>(orEmpty(file.nodes()));
         nodes.keySet().stream()
@@ -162,7 +162,7 @@ final class ConfigChangePlan {
                     "~ mesh: topology " + desired.topology() + ", keys rotated "
                             + (desired.rotateEvery() == null ? "on demand" : "every " + desired.rotateEvery()),
                     api -> api.setMesh(new ApiRequests.MeshSettingsRequest(
-                            desired.topology(), ClusterConfig.toSeconds(desired.rotateEvery()))));
+                            desired.topology(), DeclarativeClusterConfig.toSeconds(desired.rotateEvery()))));
         }
         if (!Objects.equals(desired.presharedKeys(), live.mesh.presharedKeys())) {
             boolean enabled = desired.presharedKeys() != null;
@@ -242,7 +242,7 @@ final class ConfigChangePlan {
     }
 
     private static String describe(TokenConfig token) {
-        return YamlCodec.format(ClusterConfig.toTree(token))
+        return YamlCodec.format(DeclarativeClusterConfig.toTree(token))
                 .strip()
                 .replaceAll("\n +- ", " ")
                 .replace("\n", ", ")
@@ -276,12 +276,14 @@ final class ConfigChangePlan {
         if (desired == null || desired.equals(live.policy)) {
             return;
         }
-        if (desired.equals(ClusterConfig.NONE)) {
+        if (desired.equals(DeclarativeClusterConfig.NONE)) {
             addRequest("- policy", FabricClient::removePolicy);
         } else {
             AccessPolicy policy = Json.mapper().treeToValue(desired, AccessPolicy.class);
             testablePolicy = tagsChange ? null : policy;
-            addRequest(live.policy.equals(ClusterConfig.NONE) ? "+ policy" : "~ policy", api -> api.setPolicy(policy));
+            addRequest(
+                    live.policy.equals(DeclarativeClusterConfig.NONE) ? "+ policy" : "~ policy",
+                    api -> api.setPolicy(policy));
         }
     }
 
@@ -289,11 +291,11 @@ final class ConfigChangePlan {
         if (desired == null || desired.equals(live.signIn)) {
             return;
         }
-        if (desired.equals(ClusterConfig.NONE)) {
+        if (desired.equals(DeclarativeClusterConfig.NONE)) {
             addRequest("- sign-in", FabricClient::removeIdentityProvider);
         } else {
             addRequest(
-                    live.signIn.equals(ClusterConfig.NONE) ? "+ sign-in" : "~ sign-in",
+                    live.signIn.equals(DeclarativeClusterConfig.NONE) ? "+ sign-in" : "~ sign-in",
                     api -> api.setIdentityProvider(Json.mapper().treeToValue(desired, IdentityProviderSettings.class)));
         }
     }

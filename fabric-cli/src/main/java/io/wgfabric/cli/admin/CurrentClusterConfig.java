@@ -7,10 +7,10 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.cli.admin.ClusterConfig.DnsConfig;
-import io.wgfabric.cli.admin.ClusterConfig.MeshConfig;
-import io.wgfabric.cli.admin.ClusterConfig.NodeConfig;
-import io.wgfabric.cli.admin.ClusterConfig.TokenConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.DnsConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.MeshConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.NodeConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.core.wire.AddressAllocationInfo;
 import io.wgfabric.core.wire.ApiResponses.DnsNameInfo;
@@ -32,7 +32,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** The current configuration of a running cluster. It is fetched once, for comparison with a {@link ClusterConfig}. */
+/**
+ * The current configuration of a running cluster. It is fetched once, for comparison with a {@link
+ * DeclarativeClusterConfig}.
+ */
 final class CurrentClusterConfig {
     final List<Prefix> pools;
     final SortedMap<String, SortedSet<Address>> reservations = new TreeMap<>();
@@ -70,18 +73,19 @@ final class CurrentClusterConfig {
                 .sorted(Comparator.comparing(TokenInfo::expires).reversed())
                 .forEach(token -> tokens.put(token.id().text(), tokenConfig(token)));
         client.listOperators().value().forEach(operator -> operators.put(operator.name(), operator.access()));
-        policy = client.getPolicy().json().optional("policy").orElse(ClusterConfig.NONE);
-        signIn = client.getIdentityProvider().json().optional("provider").orElse(ClusterConfig.NONE);
+        policy = client.getPolicy().json().optional("policy").orElse(DeclarativeClusterConfig.NONE);
+        signIn = client.getIdentityProvider().json().optional("provider").orElse(DeclarativeClusterConfig.NONE);
     }
 
-    ClusterConfig export() {
+    DeclarativeClusterConfig export() {
         SortedMap<String, NodeConfig> customized = new TreeMap<>();
         nodes.forEach((name, node) -> customized.put(name, nodeConfig(node)));
         customized.values().removeIf(NodeConfig.DEFAULT::equals);
         List<TokenConfig> sorted = tokens.values().stream()
                 .sorted(Comparator.comparing(TokenConfig::toString))
                 .toList();
-        return new ClusterConfig(pools, reservations, mesh, customized, dns, sorted, operators, policy, signIn);
+        return new DeclarativeClusterConfig(
+                pools, reservations, mesh, customized, dns, sorted, operators, policy, signIn);
     }
 
     private NodeConfig nodeConfig(NodeInfo node) {

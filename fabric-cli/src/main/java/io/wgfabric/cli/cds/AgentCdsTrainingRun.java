@@ -5,7 +5,7 @@ import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.system.NetworkConfigException;
-import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
@@ -120,7 +120,7 @@ final class AgentCdsTrainingRun {
 
         @Override
         public ObservedWireGuardState read() {
-            return new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent());
+            return new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent());
         }
 
         @Override

@@ -62,13 +62,13 @@ final class Doctor {
     }
 
     private void diagnose(Path dataDir, @Nullable Path operatorFile, boolean preferOperator) {
-        InstalledNodeInfo installation;
+        LocalNodeInfo installation;
         try {
-            installation = InstalledNodeInfo.load(dataDir);
+            installation = LocalNodeInfo.load(dataDir);
         } catch (IOException | RuntimeException e) {
             add(DiagnosticResult.failed(
                     "data", "cannot read the data directory " + dataDir, String.valueOf(e.getMessage())));
-            installation = new InstalledNodeInfo(dataDir, null, null);
+            installation = new LocalNodeInfo(dataDir, null, null);
         }
         if (installation.node() != null || operatorFile == null) {
             checkHost(installation);
@@ -95,7 +95,7 @@ final class Doctor {
         findings.add(finding);
     }
 
-    private static @Nullable ClientWithTrust connect(InstalledNodeInfo installation) throws IOException {
+    private static @Nullable ClientWithTrust connect(LocalNodeInfo installation) throws IOException {
         NodeStore node = installation.node();
         if (node == null) {
             return null;
@@ -105,7 +105,7 @@ final class Doctor {
                 : ManagerApiClientFactory.forDataDirectoryWithTrust(installation.dataDir());
     }
 
-    private void checkHost(InstalledNodeInfo installation) {
+    private void checkHost(LocalNodeInfo installation) {
         add(HostPrerequisiteChecks.checkPrivileges(HostFactsCollector.privileges(), installation.hasTunnel()));
         if (installation.hasTunnel()) {
             var capabilities = WireGuardBackendFactory.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
@@ -145,7 +145,7 @@ final class Doctor {
         add(NodeHealthChecks.checkPortAvailable(port + "/tcp", option, HostFactsCollector.isTcpPortInUse(port)));
     }
 
-    private void checkNode(InstalledNodeInfo installation, NodeStore node) {
+    private void checkNode(LocalNodeInfo installation, NodeStore node) {
         try {
             X509Certificate certificate = node.identityStore().certificate();
             Instant now = clock.instant();
@@ -177,7 +177,7 @@ final class Doctor {
     }
 
     /** Returns how far the first responding manager's clock is ahead of the local clock. */
-    private @Nullable Duration clockOffset(InstalledNodeInfo installation) throws IOException {
+    private @Nullable Duration clockOffset(LocalNodeInfo installation) throws IOException {
         ClientWithTrust connection = connect(installation);
         if (connection == null) {
             return null;
@@ -189,7 +189,7 @@ final class Doctor {
                 .orElse(null);
     }
 
-    private void checkManagerPorts(ServerSettings settings, InstalledNodeInfo installation) throws IOException {
+    private void checkManagerPorts(ServerSettings settings, LocalNodeInfo installation) throws IOException {
         HostPort api = settings.localAddress();
         boolean apiServing = ConnectivityProbe.acceptsTcp(api) && isThisCluster(installation, api);
         PortOwner apiOwner = apiServing
@@ -208,14 +208,14 @@ final class Doctor {
         }
     }
 
-    private boolean isThisCluster(InstalledNodeInfo installation, HostPort api) throws IOException {
+    private boolean isThisCluster(LocalNodeInfo installation, HostPort api) throws IOException {
         ClientWithTrust connection = ManagerApiClientFactory.forDataDirectoryWithTrust(installation.dataDir());
         return new ClockOffsetProbe(connection.trust(), clock)
                 .offset(api.toString())
                 .isPresent();
     }
 
-    private void checkManagers(InstalledNodeInfo installation, ClientWithTrust connection) throws IOException {
+    private void checkManagers(LocalNodeInfo installation, ClientWithTrust connection) throws IOException {
         List<ManagerReport> reports =
                 new ManagerStatusCollector(connection.client(), connection.trust(), clock).probeAll();
         for (ManagerReport report : reports) {
@@ -285,7 +285,7 @@ final class Doctor {
     }
 
     private void checkNodeStatus(
-            InstalledNodeInfo installation, IdentityStore.Identity identity, ControlPlaneClient client) {
+            LocalNodeInfo installation, IdentityStore.Identity identity, ControlPlaneClient client) {
         try {
             NodeInfo node =
                     FabricClient.using(client).getNode(identity.node().text()).value();

@@ -9,7 +9,8 @@ import org.bouncycastle.crypto.generators.HKDFBytesGenerator;
 import org.bouncycastle.crypto.params.HKDFParameters;
 
 /**
- * Derives the WireGuard pre-shared key (PSK) of two nodes from a cluster secret. It uses unsalted HKDF-SHA256 (RFC 5869); see the WireGuard paper, section 5.2. The HKDF info is this ASCII text, with the lower node ID first:
+ * Derives the WireGuard pre-shared key (PSK) of two nodes from a cluster secret. It uses unsalted HKDF-SHA256 (RFC
+ * 5869); see the WireGuard paper, section 5.2. The HKDF info is this ASCII text, with the lower node ID first:
  *
  * <pre>
  * wgfabric pre-shared key 1

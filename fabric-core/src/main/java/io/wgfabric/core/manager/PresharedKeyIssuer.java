@@ -42,7 +42,8 @@ public final class PresharedKeyIssuer {
 
     /**
      * Enables or disables PSKs. Completes with the new PSK settings, or fails with
-     * {@link io.wgfabric.api.CommandRejectedException}. A retry with the same request ID does not generate another secret.
+     * {@link io.wgfabric.api.CommandRejectedException}. A retry with the same request ID does not generate another
+     * secret.
      */
     public CompletionStage<PresharedKeyState> set(Actor actor, RequestId request, boolean enabled) {
         return fabric.submitOnce(actor, request, view -> command(view, enabled))

@@ -3,8 +3,8 @@ package io.wgfabric.core.storage;
 import java.nio.file.Path;
 
 /**
- * The files in a {@link NodeDataDirectory}, in the order in which they are deleted. Those that mark the node as joined or
- * joining come first, because without them the others are ignored.
+ * The files in a {@link NodeDataDirectory}, in the order in which they are deleted. Those that mark the node as joined
+ * or joining come first, because without them the others are ignored.
  */
 public enum NodeDataFileName {
     IDENTITY("node.json"),

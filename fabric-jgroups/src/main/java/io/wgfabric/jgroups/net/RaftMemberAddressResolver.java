@@ -134,7 +134,7 @@ final class RaftMemberAddressResolver {
     }
 
     /**
-     * Returns whether every member address to connect to matches the predicate. False until all members' host names are
+     * Returns whether the predicate accepts the address of every Raft member. False until all members' host names are
      * resolved. The order of the checks matters: the target list is empty before the first refresh, so a bootstrapping
      * member would wrongly conclude that it has contacted every member.
      */

@@ -36,7 +36,7 @@ final class FollowerProgress {
     /** The log index that the follower is waiting to see committed. The leader reports that commit at once. */
     long awaitedIndex;
 
-    /** The log index of the last no-op entry that this follower requested. See {@link EmptyDiskVotingGuard}. */
+    /** The log index of the last no-op entry that this follower requested. See {@link DiskLossVotingGuard}. */
     long readmitIndex;
 
     SnapshotMeta snapshot = SnapshotMeta.NONE;

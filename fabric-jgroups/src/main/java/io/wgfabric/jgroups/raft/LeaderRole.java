@@ -66,7 +66,7 @@ final class LeaderRole {
 
     /**
      * Handles a member's request to vote again after losing its disk. Appends a no-op entry that carries the request's
-     * {@code token}; see {@link EmptyDiskVotingGuard}.
+     * {@code token}; see {@link DiskLossVotingGuard}.
      */
     void handleReadmit(String member, long token) {
         FollowerProgress peer =

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft algorithm for one member, free of side effects. It takes events and the current time, and returns {@link
- * RaftStepOutput}. Not thread-safe; a single thread owns the term, vote, role and log. The caller must execute all effects
- * of a step before the next step, and stop permanently if it cannot.
+ * RaftStepOutput}. Not thread-safe; a single thread owns the term, vote, role and log. The caller must execute all
+ * effects of a step before the next step, and stop permanently if it cannot.
  *
  * <p>An exception means that a safety invariant would be violated, such as a conflict below the commit index; the
  * member must halt.
@@ -41,7 +41,7 @@ public final class RaftCore {
     final String self;
     final RaftSettings settings;
     final InMemoryRaftLog log;
-    final EmptyDiskVotingGuard probation;
+    final DiskLossVotingGuard probation;
     final ElectionHandler elections;
     final LeaderRole leaderRole;
     final FollowerRole followerRole;
@@ -107,7 +107,7 @@ public final class RaftCore {
                 trackConfiguration(entry);
             }
         }
-        this.probation = new EmptyDiskVotingGuard(this, state.probation(), 1 + jitter.nextLong(Long.MAX_VALUE));
+        this.probation = new DiskLossVotingGuard(this, state.probation(), 1 + jitter.nextLong(Long.MAX_VALUE));
         this.writtenProbation = state.probation();
         this.elections = new ElectionHandler(this, jitter);
         this.leaderRole = new LeaderRole(this);

@@ -12,7 +12,8 @@ import org.jgroups.conf.ClassConfigurator;
 
 /**
  * A JGroups physical address that holds a member ID instead of an IP address.
- * {@link io.wgfabric.jgroups.net.RaftConnectionManager} tracks the real address, so JGroups is unaffected when it changes.
+ * {@link io.wgfabric.jgroups.net.RaftConnectionManager} tracks the real address, so JGroups is unaffected when it
+ * changes.
  */
 public final class MemberAddress implements PhysicalAddress, Constructable<MemberAddress> {
     /** The JGroups magic number of this class, from the range reserved for applications. */

@@ -3,8 +3,8 @@
  * unplugged cable, there is no RST, FIN or error. The Raft transport must detect this itself, and waiting for a silent
  * host must not block the others.
  *
- * <p>These tests treat the log as a black box. {@link io.wgfabric.jgroups.partition.ExhaustiveNetworkPartitionTest} runs every
- * partition pattern, and long partitions.
+ * <p>These tests treat the log as a black box. {@link io.wgfabric.jgroups.partition.ExhaustiveNetworkPartitionTest}
+ * runs every partition pattern, and long partitions.
  */
 @NullMarked
 package io.wgfabric.jgroups.partition;

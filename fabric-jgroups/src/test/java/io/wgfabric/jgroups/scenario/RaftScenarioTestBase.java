@@ -28,7 +28,7 @@ abstract class RaftScenarioTestBase {
         assertTrue(
                 implementation.equals("ours") || implementation.equals("stock"),
                 "fabric.raft must be 'ours' or 'stock'");
-        init(directory, implementation.equals("ours") ? RaftCoreTestMember::new : JGroupsRaftScenarioMember::new);
+        init(directory, implementation.equals("ours") ? RaftNodeTestAdapter::new : JGroupsRaftScenarioMember::new);
     }
 
     @AfterEach

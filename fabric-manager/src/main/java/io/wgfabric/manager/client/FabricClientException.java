@@ -2,7 +2,7 @@ package io.wgfabric.manager.client;
 
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.ApiProblemType;
 import tools.jackson.core.JacksonException;
 
 /** Thrown when a manager rejects a request or no manager completes it. The message is a single line for a user. */
@@ -40,7 +40,7 @@ public final class FabricClientException extends RuntimeException {
     }
 
     /** Returns whether the request failed with this API error. */
-    public boolean is(ProblemType type) {
+    public boolean is(ApiProblemType type) {
         return failure.is(type);
     }
 

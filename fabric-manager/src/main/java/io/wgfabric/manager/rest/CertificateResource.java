@@ -3,7 +3,7 @@ package io.wgfabric.manager.rest;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.manager.CertificateIssuer;
 import io.wgfabric.core.wire.CertificateRequest;
-import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.security.cert.X509Certificate;
 
@@ -27,11 +27,11 @@ final class CertificateResource {
     }
 
     private static Node node(RestExchange exchange) {
-        ApiCaller caller = exchange.caller();
-        if (caller instanceof ApiCaller.Member member) {
+        ApiCallerIdentity caller = exchange.caller();
+        if (caller instanceof ApiCallerIdentity.Member member) {
             return member.node();
         }
-        if (caller instanceof ApiCaller.ExpiredNode expired) {
+        if (caller instanceof ApiCallerIdentity.ExpiredNode expired) {
             return expired.node();
         }
         throw new IllegalStateException("only cluster members can renew a certificate");

@@ -7,7 +7,7 @@ import static io.wgfabric.manager.rest.routing.ProblemDetailsException.unavailab
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.ApiRoute;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.watch.NetmapStream;
@@ -35,7 +35,7 @@ final class NetmapStreamResource {
         if (unavailableReason != null) {
             throw unavailable(unavailableReason);
         }
-        if (!(exchange.caller() instanceof ApiCaller.Member member)
+        if (!(exchange.caller() instanceof ApiCallerIdentity.Member member)
                 || !broadcaster.hasRoom(member.node().id())) {
             throw overloaded("this manager has reached its watch stream limit; try another manager");
         }

@@ -6,7 +6,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.manager.rest.auth.AuthFilter;
-import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
@@ -28,7 +28,7 @@ final class NodeJoinResource {
     }
 
     void join(RestExchange exchange) {
-        ApiCaller caller = exchange.caller();
+        ApiCallerIdentity caller = exchange.caller();
         JoinRequest request;
         try {
             request = parseRequest(exchange);

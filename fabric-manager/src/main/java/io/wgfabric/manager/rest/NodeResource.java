@@ -24,6 +24,7 @@ import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.manager.RouteFailoverPlanner;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.core.wire.ApiRequests.PublishKeyRequest;
 import io.wgfabric.core.wire.ApiRequests.QuarantineRequest;
 import io.wgfabric.core.wire.ApiRequests.RenameNodeRequest;
@@ -35,8 +36,7 @@ import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatResponse;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.PresharedKeyRequest;
-import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
@@ -119,7 +119,7 @@ final class NodeResource {
     void netmap(RestExchange exchange) {
         exchange.markStale(support.isLeaderless());
         FabricStateView view = context.fabric().view();
-        Optional<String> netmap = exchange.caller() instanceof ApiCaller.Member member
+        Optional<String> netmap = exchange.caller() instanceof ApiCallerIdentity.Member member
                 ? context.netmaps().signed(view, member.node().id())
                 : context.netmaps().signed(view);
         String signed = netmap.orElseThrow(() -> unavailable("cluster is not initialized yet"));
@@ -131,7 +131,7 @@ final class NodeResource {
         HeartbeatResponse.MonitoringAssignment duty = null;
         boolean idleRequested = exchange.booleanParam("rest");
         boolean idleGranted = false;
-        if (exchange.caller() instanceof ApiCaller.Member member) {
+        if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
             NodeId node = member.node().id();
             Heartbeat heartbeat = exchange.parseBody(Heartbeat.class);
             duty = new RouteFailoverPlanner(context.fabric().view(), context.presence())
@@ -162,7 +162,7 @@ final class NodeResource {
 
     void presharedKeys(RestExchange exchange) {
         PresharedKeyRequest body = exchange.parseBody(PresharedKeyRequest.class);
-        if (!(exchange.caller() instanceof ApiCaller.Member member)) {
+        if (!(exchange.caller() instanceof ApiCallerIdentity.Member member)) {
             throw new IllegalStateException("only cluster members can request PSKs");
         }
         exchange.noStore();
@@ -179,10 +179,10 @@ final class NodeResource {
 
     void updateEndpoints(RestExchange exchange) {
         UpdateEndpointsRequest body = exchange.parseBody(UpdateEndpointsRequest.class);
-        if (exchange.caller() instanceof ApiCaller.Member member) {
+        if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
             // Two agents with the same identity would overwrite each other's updates every second, indefinitely.
             context.cloneDetector().warningFor(member.node().id()).ifPresent(warning -> {
-                throw new ProblemDetailsException(409, ProblemType.NODE_IN_TWO_PLACES, "this node " + warning);
+                throw new ProblemDetailsException(409, ApiProblemType.NODE_IN_TWO_PLACES, "this node " + warning);
             });
         }
         update(
@@ -255,14 +255,14 @@ final class NodeResource {
      * a rejoin.
      */
     void remove(RestExchange exchange) {
-        ApiCaller caller = exchange.caller();
+        ApiCallerIdentity caller = exchange.caller();
         RequestId requestId = exchange.requestId();
         String idOrName = exchange.pathParam("id");
         String reason = exchange.queryParam("reason");
         boolean keepToken = exchange.booleanParam("keep-token");
         support.respondNoContent(exchange, resolveId(idOrName).thenCompose(node -> {
             requireQuorumWithout(node);
-            boolean isSelf = caller instanceof ApiCaller.Member member
+            boolean isSelf = caller instanceof ApiCallerIdentity.Member member
                     && member.node().id().equals(node);
             Command remove = new Command.RemoveNode(
                     node, reason != null && !reason.isBlank() ? reason : isSelf ? "left" : "removed");
@@ -310,7 +310,7 @@ final class NodeResource {
         if (connected < quorum) {
             throw new ProblemDetailsException(
                     409,
-                    ProblemType.QUORUM_AT_RISK,
+                    ApiProblemType.QUORUM_AT_RISK,
                     "removing this manager would lose quorum: " + connected + " of the " + remaining
                             + " remaining voters are connected, " + quorum
                             + " required; reconnect or remove the unreachable managers first");

@@ -10,7 +10,7 @@ import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.PresharedKeyIssuer;
-import io.wgfabric.core.manager.RejectedRequestAggregator;
+import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.NetmapDriftDetector;
@@ -30,7 +30,7 @@ public record RestApiDependencies(
         PresharedKeyIssuer preshared,
         AgentlessDeviceService devices,
         NetmapPublisher netmaps,
-        RejectedRequestAggregator refusals,
+        RejectedRequestAuditor refusals,
         NodePresenceTracker presence,
         ObservedPeerEndpoints observedEndpoints,
         NetmapDriftDetector drift,

@@ -3,14 +3,14 @@ package io.wgfabric.manager.rest;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.ratelimit.RateLimiter;
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore;
-import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.ApiRoute;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
@@ -144,21 +144,21 @@ public final class RestService implements RequestHandler, AutoCloseable {
             @Nullable String session,
             Map<String, String> headers) {
         ApiRoute route = match.route();
-        ApiCaller caller = auth.authenticate(
+        ApiCallerIdentity caller = auth.authenticate(
                 request.certificates(),
                 authorization,
                 session,
                 request.remoteAddress(),
                 RATE_LIMIT_EXEMPT_PATHS.contains(route.path()));
         RestExchange exchange = new RestExchange(request, match.parameters(), caller, headers);
-        if (session != null && caller instanceof ApiCaller.ApiUser) {
+        if (session != null && caller instanceof ApiCallerIdentity.ApiUser) {
             auth.requireSameOrigin(exchange, caller, route.name());
         }
         auth.authorize(route.allowed(), caller, match.parameters().get("id"), route.name());
         if (!route.method().equals(ApiRoute.GET)) {
             auth.rateLimitWrite(caller);
         }
-        if (caller instanceof ApiCaller.ApiUser) {
+        if (caller instanceof ApiCallerIdentity.ApiUser) {
             exchange.header(ControlPlaneClient.MANAGERS_HEADER, routes.managerApis());
         }
         String callerId = caller.id();
@@ -171,7 +171,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
 
     private RestResponse reject(RestRequest request, Throwable failure) {
         ProblemDetails problem = ProblemDetails.of(failure);
-        if (problem.slug().equals(ProblemType.INTERNAL.slug())) {
+        if (problem.slug().equals(ApiProblemType.INTERNAL.slug())) {
             LOGGER.log(Level.ERROR, "Failed to handle " + request, ProblemDetails.unwrap(failure));
         }
         return reject(problem.withManagerNames(context.fabric().view()));

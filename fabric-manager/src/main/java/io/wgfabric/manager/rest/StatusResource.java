@@ -28,7 +28,7 @@ import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
 import io.wgfabric.core.wire.StatusResponse.ManagerRef;
 import io.wgfabric.core.wire.StatusResponse.RaftInfo;
-import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.time.Duration;
@@ -69,7 +69,7 @@ final class StatusResource {
 
     void status(RestExchange exchange) {
         boolean exact = exchange.booleanParam("exact")
-                && exchange.caller() instanceof ApiCaller.ApiUser user
+                && exchange.caller() instanceof ApiCallerIdentity.ApiUser user
                 && user.access() == Operator.AccessLevel.ADMIN;
         support.respondToRead(exchange, support.readForCaller(exchange), read -> toResponse(read, exact));
     }

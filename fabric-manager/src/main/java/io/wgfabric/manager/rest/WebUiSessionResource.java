@@ -6,18 +6,18 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.core.wire.ApiRequests.SignInRequest;
 import io.wgfabric.core.wire.ApiResponses.IdentityProviderInfo;
 import io.wgfabric.core.wire.ApiResponses.SessionInfo;
 import io.wgfabric.core.wire.ApiResponses.SignInLink;
 import io.wgfabric.core.wire.ApiResponses.SignInOptions;
-import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.oidc.OpenIdClient.SignInAttempt;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.CsrfGuard;
 import io.wgfabric.manager.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore;
-import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
@@ -65,11 +65,11 @@ final class WebUiSessionResource {
         }
 
         @Override
-        public ApiCaller toCaller(String remoteAddress) {
+        public ApiCallerIdentity toCaller(String remoteAddress) {
             return fabric.view()
                     .operator(operator)
-                    .<ApiCaller>map(current -> new ApiCaller.OperatorUser(current, remoteAddress))
-                    .orElse(new ApiCaller.Anonymous(remoteAddress, "this operator was revoked"));
+                    .<ApiCallerIdentity>map(current -> new ApiCallerIdentity.OperatorUser(current, remoteAddress))
+                    .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "this operator was revoked"));
         }
     }
 
@@ -78,7 +78,7 @@ final class WebUiSessionResource {
     }
 
     private SessionInfo startSession(RestExchange exchange, WebUiSessionStore.SessionOwner owner) {
-        if (!(owner.toCaller(exchange.caller().remoteAddress()) instanceof ApiCaller.ApiUser user)) {
+        if (!(owner.toCaller(exchange.caller().remoteAddress()) instanceof ApiCallerIdentity.ApiUser user)) {
             throw unauthenticated("cannot sign in: this credential no longer has access to the cluster");
         }
         String secret = sessions.open(owner);
@@ -93,7 +93,7 @@ final class WebUiSessionResource {
      */
     private WebUiSessionStore.SessionOwner credentialOwner(RestExchange exchange) {
         if (exchange.header("Authorization") != null
-                && exchange.caller() instanceof ApiCaller.OperatorUser operatorUser) {
+                && exchange.caller() instanceof ApiCallerIdentity.OperatorUser operatorUser) {
             return new OperatorSessionOwner(
                     context.fabric(), operatorUser.operator().id());
         }
@@ -107,12 +107,12 @@ final class WebUiSessionResource {
 
     private @Nullable SessionInfo currentSession(RestExchange exchange) {
         String secret = exchange.header("Authorization") == null ? exchange.cookie(WebUiSessionStore.COOKIE) : null;
-        return exchange.caller() instanceof ApiCaller.ApiUser user ? session(user, secret) : null;
+        return exchange.caller() instanceof ApiCallerIdentity.ApiUser user ? session(user, secret) : null;
     }
 
-    private SessionInfo session(ApiCaller.ApiUser user, @Nullable String secret) {
+    private SessionInfo session(ApiCallerIdentity.ApiUser user, @Nullable String secret) {
         return new SessionInfo(
-                user instanceof ApiCaller.OperatorUser operatorUser
+                user instanceof ApiCallerIdentity.OperatorUser operatorUser
                         ? operatorUser.operator().id()
                         : null,
                 user.name(),
@@ -204,6 +204,6 @@ final class WebUiSessionResource {
     }
 
     private static ProblemDetailsException unauthenticated(String detail) {
-        return new ProblemDetailsException(401, ProblemType.UNAUTHENTICATED, detail);
+        return new ProblemDetailsException(401, ApiProblemType.UNAUTHENTICATED, detail);
     }
 }

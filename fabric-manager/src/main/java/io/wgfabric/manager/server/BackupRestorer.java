@@ -15,7 +15,7 @@ import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.replica.OfflineStateLoader;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.state.model.FabricState;
-import io.wgfabric.jgroups.OfflineRaftLog;
+import io.wgfabric.jgroups.StoppedNodeRaftLog;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.DataDirectory.EpochState;
 import io.wgfabric.manager.storage.FailedInitCleanupHook;
@@ -133,7 +133,7 @@ public final class BackupRestorer {
                     baseAddresses.withKey(keyFile.managerKey().publicKey());
             directory.saveEpoch(new EpochState(epoch, true, null));
             NodeId self = manager.self();
-            OfflineRaftLog.create(
+            StoppedNodeRaftLog.create(
                     directory.raftDirectory(), header.cluster().text(), self.text(), StateCodec.encode(state));
             fabric = new RaftReplicaLauncher(
                             header.cluster(), self, manager.credentials(), new ManagerAddressBook(self))

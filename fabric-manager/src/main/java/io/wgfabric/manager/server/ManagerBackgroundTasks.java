@@ -11,7 +11,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.manager.LeaderController;
-import io.wgfabric.core.manager.RejectedRequestAggregator;
+import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.InternalCommand.UpdateNode;
@@ -122,7 +122,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     void start() {
         FabricStateReplica fabric = context.fabric();
         NodePresenceTracker presence = context.presence();
-        RejectedRequestAggregator refusals = context.refusals();
+        RejectedRequestAuditor refusals = context.refusals();
         executor.execute(this::runControlLoop);
         schedule(
                 FLUSH_INTERVAL,

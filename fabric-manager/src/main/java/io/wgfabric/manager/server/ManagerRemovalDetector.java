@@ -8,7 +8,7 @@ import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.manager.storage.DataDirectory;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -100,7 +100,7 @@ final class ManagerRemovalDetector {
             try {
                 manager.call("GET", "/v1/status", null, String.class);
             } catch (ControlPlaneException e) {
-                if (e.is(ProblemType.NODE_REMOVED) && !e.asOf().isBefore(localVersion.get()) && isReady(manager)) {
+                if (e.is(ApiProblemType.NODE_REMOVED) && !e.asOf().isBefore(localVersion.get()) && isReady(manager)) {
                     return e.asOf();
                 }
             }

@@ -13,7 +13,7 @@ import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.PresharedKeyIssuer;
-import io.wgfabric.core.manager.RejectedRequestAggregator;
+import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.MonotonicClock;
@@ -163,7 +163,7 @@ public final class ManagerServer implements AutoCloseable {
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, sealingKeyUpdater::sealerFor, environment.certificateLifetime());
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
-        RejectedRequestAggregator refusals = new RejectedRequestAggregator();
+        RejectedRequestAuditor refusals = new RejectedRequestAuditor();
         NodePresenceTracker presence = new NodePresenceTracker(new MonotonicClock(environment.clock()));
         fabric.onDatagram(presence::onGossip);
         Function<FabricStateView, Bytes> sealingKey = sealingKeyUpdater::keyFor;

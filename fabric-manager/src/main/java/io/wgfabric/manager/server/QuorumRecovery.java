@@ -18,7 +18,7 @@ import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.replica.OfflineStateLoader;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.jgroups.OfflineRaftLog;
+import io.wgfabric.jgroups.StoppedNodeRaftLog;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.DataDirectory.EpochState;
 import io.wgfabric.manager.storage.DataDirectory.ManagerAddresses;
@@ -95,7 +95,7 @@ public final class QuorumRecovery implements AutoCloseable {
         }
         OfflineStateLoader replay = new OfflineStateLoader();
         boolean voter;
-        try (OfflineRaftLog log = openStoppedLog(directory, identity)) {
+        try (StoppedNodeRaftLog log = openStoppedLog(directory, identity)) {
             log.replay(replay);
             voter = log.voters().contains(identity.node().text());
         }
@@ -114,9 +114,9 @@ public final class QuorumRecovery implements AutoCloseable {
         }
     }
 
-    private static OfflineRaftLog openStoppedLog(DataDirectory directory, IdentityStore.Identity identity)
+    private static StoppedNodeRaftLog openStoppedLog(DataDirectory directory, IdentityStore.Identity identity)
             throws IOException {
-        return OfflineRaftLog.open(
+        return StoppedNodeRaftLog.open(
                 directory.raftDirectory(),
                 identity.cluster().text(),
                 identity.node().text());
@@ -240,7 +240,7 @@ public final class QuorumRecovery implements AutoCloseable {
     }
 
     void makeSoleVoter() throws IOException {
-        try (OfflineRaftLog log = openStoppedLog(directory, identity)) {
+        try (StoppedNodeRaftLog log = openStoppedLog(directory, identity)) {
             log.forceSingleVoter();
         }
     }

@@ -9,7 +9,7 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.storage.NodeDataFileName;
-import io.wgfabric.jgroups.OfflineRaftLog;
+import io.wgfabric.jgroups.StoppedNodeRaftLog;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -242,7 +242,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public boolean hasLog() {
-        return OfflineRaftLog.exists(root.resolve(RAFT));
+        return StoppedNodeRaftLog.exists(root.resolve(RAFT));
     }
 
     /** Returns the stored cluster epoch, a number that starts at 1 and increases with each disaster recovery. */

@@ -11,8 +11,8 @@ import com.sun.net.httpserver.HttpsServer;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.core.wire.NodeInfo;
-import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.core.wire.TokenInfo.CreateTokenResponse;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
@@ -88,7 +88,7 @@ class FabricClientTest {
 
         client.revokeOperator("dashboard");
         FabricClientException revoked = assertThrows(FabricClientException.class, viewer::listNodes);
-        assertTrue(revoked.is(ProblemType.UNAUTHENTICATED) && revoked.isRejection(), revoked.type());
+        assertTrue(revoked.is(ApiProblemType.UNAUTHENTICATED) && revoked.isRejection(), revoked.type());
 
         server.stop(0);
         FabricClient offline = FabricClient.open(directory.resolve("operator.json"));

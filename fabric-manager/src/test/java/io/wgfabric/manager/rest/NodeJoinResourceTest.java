@@ -19,7 +19,7 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.manager.RejectedRequestAggregator;
+import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.NodePresenceTracker;
@@ -147,13 +147,13 @@ class NodeJoinResourceTest extends ManagerTestBase {
         assertStatus(200, admitted);
         int excess = 20;
         TestRestClient anonymous = manager.anonymousClient();
-        for (int i = 0; i < RejectedRequestAggregator.MAX_AUDITED_PER_TOKEN + excess; i++) {
+        for (int i = 0; i < RejectedRequestAuditor.MAX_AUDITED_PER_TOKEN + excess; i++) {
             JoinRequest loser = TestManager.joinRequest(token.text(), Role.PEER, null, keyPair);
             assertProblem("token-used-up", anonymous.send("POST", "/v1/join", loser));
         }
 
         assertEquals(
-                RejectedRequestAggregator.MAX_AUDITED_PER_TOKEN,
+                RejectedRequestAuditor.MAX_AUDITED_PER_TOKEN,
                 auditEntries("join-node", "token-used-up").size(),
                 "the first rejections should be audited individually");
         manager.context.refusals().flush(manager.context.fabric(), "test");

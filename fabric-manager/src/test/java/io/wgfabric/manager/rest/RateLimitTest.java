@@ -18,13 +18,13 @@ import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.manager.RejectedRequestAggregator;
+import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore;
-import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import java.security.KeyPair;
@@ -115,7 +115,7 @@ class RateLimitTest {
             AuthFilter auth = new AuthFilter(
                     embedded.fabric(),
                     new ClusterTrustManager(() -> trustedCas, cluster, identity -> true, clock),
-                    new RejectedRequestAggregator(),
+                    new RejectedRequestAuditor(),
                     new RateLimiter(() -> 0, 1, 1),
                     new WebUiSessionStore(clock),
                     new OidcAuthenticator(embedded.fabric(), clock),
@@ -130,8 +130,8 @@ class RateLimitTest {
         }
     }
 
-    private static ApiCaller caller(int number, AccessLevel access) {
-        return new ApiCaller.OperatorUser(
+    private static ApiCallerIdentity caller(int number, AccessLevel access) {
+        return new ApiCallerIdentity.OperatorUser(
                 new Operator(OperatorId.of(number), "o" + number, access, Bytes.of(new byte[32])), "127.0.0.1");
     }
 

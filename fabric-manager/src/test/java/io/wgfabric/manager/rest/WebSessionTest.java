@@ -11,7 +11,7 @@ import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.manager.rest.auth.CsrfGuard;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
@@ -246,7 +246,7 @@ class WebSessionTest extends ManagerTestBase {
                     403,
                     rejected.statusCode(),
                     List.of(headers).subList(2, headers.length).toString());
-            assertEquals(ProblemType.CROSS_SITE.slug(), slug(rejected));
+            assertEquals(ApiProblemType.CROSS_SITE.slug(), slug(rejected));
         }
         String[] crossSite = withCookie(cookie, "Sec-Fetch-Site", "cross-site");
         assertEquals(403, send("GET", "/v1/nodes", "", crossSite).statusCode());
@@ -266,7 +266,7 @@ class WebSessionTest extends ManagerTestBase {
                 NodeId node = ApiAuthorizationFixture.newNode(manager);
                 String path = parts[1].replaceAll("\\{[a-z]+}", node.text());
                 assertEquals(
-                        ProblemType.CROSS_SITE.slug(), slug(send(parts[0], path, "{}", withCookie(cookie))), route);
+                        ApiProblemType.CROSS_SITE.slug(), slug(send(parts[0], path, "{}", withCookie(cookie))), route);
                 writeRoutes++;
             }
         }

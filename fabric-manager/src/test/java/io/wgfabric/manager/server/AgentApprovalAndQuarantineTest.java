@@ -10,7 +10,7 @@ import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlPlaneClient;
-import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.agent.wireguard.WireGuardChange;
@@ -46,7 +46,7 @@ class AgentApprovalAndQuarantineTest extends ClusterTestBase {
 
         @Override
         public ObservedWireGuardState read() {
-            return new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent());
+            return new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent());
         }
 
         @Override

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlPlaneClient;
-import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.agent.wireguard.WireGuardChange;
@@ -88,7 +88,7 @@ class NetmapTamperingTest {
         @Override
         public ObservedWireGuardState read() {
             reads.incrementAndGet();
-            return new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent());
+            return new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent());
         }
 
         @Override

@@ -38,7 +38,7 @@ import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.PresharedKeyIssuer;
-import io.wgfabric.core.manager.RejectedRequestAggregator;
+import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.netmap.NetmapVerifier;
@@ -104,7 +104,7 @@ final class TestManager implements AutoCloseable {
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
-        RejectedRequestAggregator rejections = new RejectedRequestAggregator();
+        RejectedRequestAuditor rejections = new RejectedRequestAuditor();
         NodePresenceTracker presence = new NodePresenceTracker(clock);
         context = new RestApiDependencies(
                 fabric,

@@ -133,7 +133,7 @@ public final class RestServer implements AutoCloseable {
             new SslConnectionFactory(ssl, "alpn"), alpn, h2, new HttpConnectionFactory(http)
         };
         ServerConnector connector = server.getThreadPool() instanceof QueuedThreadPool threads
-                ? new ThrottlingConnector(server, threads, protocols)
+                ? new ThrottlingJettyConnector(server, threads, protocols)
                 : new ServerConnector(server, protocols);
         connector.setHost(address.getHostString());
         connector.setPort(address.getPort());

@@ -26,7 +26,7 @@ class ThrottlingConnectorTest {
     void queuesClientsWhileThreadsAreBusy() throws Exception {
         QueuedThreadPool threads = new QueuedThreadPool(2 * THREADS, THREADS);
         Server server = new Server(threads);
-        ThrottlingConnector connector = new ThrottlingConnector(server, threads, new HttpConnectionFactory());
+        ThrottlingJettyConnector connector = new ThrottlingJettyConnector(server, threads, new HttpConnectionFactory());
         connector.setHost(InetAddress.getLoopbackAddress().getHostAddress());
         server.addConnector(connector);
         server.start();
@@ -47,7 +47,7 @@ class ThrottlingConnectorTest {
             }
             int accepted = connector.getConnectedEndPoints().size();
             long maxAccepted = connector.getAcceptors()
-                    * (2 + (System.nanoTime() - start) / ThrottlingConnector.MAX_ACCEPT_DELAY.toNanos());
+                    * (2 + (System.nanoTime() - start) / ThrottlingJettyConnector.MAX_ACCEPT_DELAY.toNanos());
             assertTrue(
                     accepted <= maxAccepted, "accepted " + accepted + " connections, expected at most " + maxAccepted);
 

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.manager.rest.ApiAuthorizationFixture.CallResult;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Tests which callers may use each API route. Covers every route in the OpenAPI document; {@code permissions.txt} holds the
- * expected results.
+ * Tests which callers may use each API route. Covers every route in the OpenAPI document; {@code permissions.txt} holds
+ * the expected results.
  */
 class AuthorizationMatrixTest {
     private static final List<String> TABLE = SampleRequests.resourceLines("permissions.txt");
@@ -125,13 +125,13 @@ class AuthorizationMatrixTest {
 
     private static String expectedSlug(String route, String kind, int status) {
         if (status == 401) {
-            return ProblemType.UNAUTHENTICATED.slug();
+            return ApiProblemType.UNAUTHENTICATED.slug();
         }
         return switch (kind) {
-            case "removed" -> ProblemType.NODE_REMOVED.slug();
-            case "quarantined" -> ProblemType.NODE_QUARANTINED.slug();
+            case "removed" -> ApiProblemType.NODE_REMOVED.slug();
+            case "quarantined" -> ApiProblemType.NODE_QUARANTINED.slug();
             // This route applies only to quarantined nodes, so the calling node is quarantined too.
-            case "itself" -> route.endsWith("/release") ? ProblemType.NODE_QUARANTINED.slug() : "not-allowed";
+            case "itself" -> route.endsWith("/release") ? ApiProblemType.NODE_QUARANTINED.slug() : "not-allowed";
             default -> "not-allowed";
         };
     }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.wireguard.ObservedInterface;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.agent.wireguard.WireGuardChange;
@@ -60,7 +60,7 @@ class PromtoolTest extends ClusterTestBase {
     private static final class EmptyBackend implements WireGuardBackend {
         @Override
         public ObservedWireGuardState read() {
-            return new ObservedWireGuardState(ObservedInterface.absent(), ObservedInterface.absent());
+            return new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent());
         }
 
         @Override

@@ -17,8 +17,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A denial-of-service attack that runs {@link DosAttackerMain} in a child process until closed. The process has the lowest
- * CPU priority, because real attackers use their own machines and take no CPU time from managers or legitimate agents.
+ * A denial-of-service attack that runs {@link DosAttackerMain} in a child process until closed. The process has the
+ * lowest CPU priority, because real attackers use their own machines and take no CPU time from managers or legitimate
+ * agents.
  */
 final class DosAttack implements AutoCloseable {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);

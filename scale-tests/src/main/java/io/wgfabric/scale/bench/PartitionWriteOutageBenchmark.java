@@ -19,9 +19,9 @@ import java.util.stream.IntStream;
 /**
  * Measures how long writes are unavailable when one member is silently partitioned from the network. All its packets
  * are dropped and no connection is closed. Compares the fabric's Raft log with etcd at its default timings (100 ms
- * heartbeat, 1000 ms election timeout). Each cluster has a {@link WriteAvailabilityProbeMain}, and both lose a member at the same
- * moment. The partition heals once JGroups has detected it, which is when connections are closed, and both clusters
- * accept writes again.
+ * heartbeat, 1000 ms election timeout). Each cluster has a {@link WriteAvailabilityProbeMain}, and both lose a member
+ * at the same moment. The partition heals once JGroups has detected it, which is when connections are closed, and both
+ * clusters accept writes again.
  */
 public final class PartitionWriteOutageBenchmark {
     /** How long writes must keep succeeding for a cluster to count as stable. It spans a burst of writes. */

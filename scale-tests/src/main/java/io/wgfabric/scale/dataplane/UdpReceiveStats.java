@@ -8,7 +8,8 @@ import java.util.List;
  * @param from the sender's index
  * @param overtaken the number of datagrams that arrived out of order
  * @param longestDelayMillis the longest one-way delay; sender and receiver share a machine and thus a clock
- * @param missing the missing sequence numbers below the highest received, at most {@link DatagramLossTracker#MAX_MISSING}
+ * @param missing the missing sequence numbers below the highest received, at most {@link
+ *     DatagramLossTracker#MAX_MISSING}
  * @param silences the gaps longer than {@link DatagramLossTracker#GAP_THRESHOLD_MILLIS}, at most
  *     {@link DatagramLossTracker#MAX_GAPS}
  */

@@ -124,7 +124,10 @@ public final class FabricCluster implements AutoCloseable {
             return this;
         }
 
-        /** Sets the nodes' JVM options, by default {@link JavaCommandLineBuilder#FAST_STARTUP}. Not supported for containers. */
+        /**
+         * Sets the nodes' JVM options, by default {@link JavaCommandLineBuilder#FAST_STARTUP}. Not supported for
+         * containers.
+         */
         public Builder withJvmOptions(List<String> options) {
             jvmOptions = List.copyOf(options);
             return this;

@@ -11,8 +11,8 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A host in a test network, with an address, a disk and one main process. Methods block and throw {@link TestClusterException}
- * on failure. They are thread-safe, but inject only one fault at a time.
+ * A host in a test network, with an address, a disk and one main process. Methods block and throw {@link
+ * TestClusterException} on failure. They are thread-safe, but inject only one fault at a time.
  */
 public abstract class TestHost {
     protected static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(60);

@@ -174,7 +174,7 @@ final class LinearizabilityCheckerTest {
     void returnedLinearizationSatisfiesModel() {
         Random random = new Random(5);
         for (int round = 0; round < 200; round++) {
-            var result = check(RegisterHistoryGenerator.generate(random, 4, 30), BUDGET);
+            var result = check(RandomHistoryGenerator.generate(random, 4, 30), BUDGET);
             List<RecordedOperation<Request, Response>> order =
                     ((LinearizabilityResult.Linearizable<Request, Response>) result).order();
             CasRegisterModel model = new CasRegisterModel();
@@ -198,8 +198,7 @@ final class LinearizabilityCheckerTest {
 
     @Test
     void checksLongLowConcurrencyHistoryWithinBudget() {
-        List<RecordedOperation<Request, Response>> history =
-                RegisterHistoryGenerator.generate(new Random(1), 6, 20_000);
+        List<RecordedOperation<Request, Response>> history = RandomHistoryGenerator.generate(new Random(1), 6, 20_000);
         assertInstanceOf(LinearizabilityResult.Linearizable.class, check(history, 10_000_000));
     }
 
@@ -242,9 +241,9 @@ final class LinearizabilityCheckerTest {
         Random random = new Random(20_261_123);
         int violations = 0;
         for (int round = 0; round < 4_000; round++) {
-            List<RecordedOperation<Request, Response>> history = RegisterHistoryGenerator.generate(random, 3, 6);
+            List<RecordedOperation<Request, Response>> history = RandomHistoryGenerator.generate(random, 3, 6);
             if (random.nextBoolean()) {
-                history = RegisterHistoryGenerator.mutate(random, history);
+                history = RandomHistoryGenerator.mutate(random, history);
             }
             boolean linearizable = BruteForceLinearizabilityChecker.isLinearizable(new CasRegisterModel(), history);
             boolean accepted = check(history, BUDGET) instanceof LinearizabilityResult.Linearizable;
@@ -259,9 +258,9 @@ final class LinearizabilityCheckerTest {
         Random random = new Random(77);
         int rejected = 0;
         for (int round = 0; round < 500; round++) {
-            List<RecordedOperation<Request, Response>> history = RegisterHistoryGenerator.generate(random, 4, 9);
+            List<RecordedOperation<Request, Response>> history = RandomHistoryGenerator.generate(random, 4, 9);
             assertInstanceOf(LinearizabilityResult.Linearizable.class, check(history, BUDGET));
-            List<RecordedOperation<Request, Response>> mutated = RegisterHistoryGenerator.mutate(random, history);
+            List<RecordedOperation<Request, Response>> mutated = RandomHistoryGenerator.mutate(random, history);
             if (check(mutated, BUDGET) instanceof LinearizabilityResult.NotLinearizable) {
                 rejected++;
             } else {

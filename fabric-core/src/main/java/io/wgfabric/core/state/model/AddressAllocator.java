@@ -25,9 +25,9 @@ import org.pcollections.TreePMap;
  *
  * <p>An address is leased, on hold, reserved or free. These states are exclusive, except that a reserved address can
  * also be leased or on hold. Free addresses are allocated first, in pool order, and only then those whose hold has
- * expired, oldest first, so that reuse is delayed as long as possible. Above {@link ClusterLimits#ADDRESS_REUSE_THRESHOLD}
- * holds the preference is reversed; otherwise a pool of 2^64 addresses would have to track every address that it ever
- * allocated.
+ * expired, oldest first, so that reuse is delayed as long as possible. Above {@link
+ * ClusterLimits#ADDRESS_REUSE_THRESHOLD} holds the preference is reversed; otherwise a pool of 2^64 addresses would
+ * have to track every address that it ever allocated.
  *
  * @param leases the node that leases each address
  * @param holds addresses in cool-down or held for a token, including expired holds

@@ -13,10 +13,10 @@ import org.pcollections.TreePMap;
 /**
  * Stores the result of each request ID, so that a retry returns the original result. Immutable.
  *
- * <p>A result is evicted only when {@link ClusterLimits#MIN_RETAINED_OUTCOMES} newer ones exist and it is older than {@link
- * ClusterLimits#OUTCOME_RETENTION}, measured in cluster uptime, which clock adjustments do not affect. A retry within that
- * period is never applied twice: at {@link ClusterLimits#MAX_RETAINED_OUTCOMES}, new commands are rejected instead. A later
- * retry may be treated as a new command, guarded only by its own preconditions.
+ * <p>A result is evicted only when {@link ClusterLimits#MIN_RETAINED_OUTCOMES} newer ones exist and it is older than
+ * {@link ClusterLimits#OUTCOME_RETENTION}, measured in cluster uptime, which clock adjustments do not affect. A retry
+ * within that period is never applied twice: at {@link ClusterLimits#MAX_RETAINED_OUTCOMES}, new commands are rejected
+ * instead. A later retry may be treated as a new command, guarded only by its own preconditions.
  *
  * @param order the request keys by the revision of their outcome
  * @param uptime the {@linkplain FabricState#uptime cluster uptime} at the latest command; null below feature level 3,

@@ -15,8 +15,8 @@ import org.pcollections.TreePMap;
 
 /**
  * The records (tombstones) of recently removed nodes, stating who removed each node, when and why. Holds at most
- * {@link ClusterLimits#MAX_TOMBSTONES}; those older than {@link ClusterLimits#TOMBSTONE_RETENTION} are evicted at the next removal.
- * Immutable.
+ * {@link ClusterLimits#MAX_TOMBSTONES}; those older than {@link ClusterLimits#TOMBSTONE_RETENTION} are evicted at the
+ * next removal. Immutable.
  *
  * @param order the node IDs by removal time
  */

@@ -14,11 +14,11 @@ import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.manager.RejectedRequestAggregator;
+import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore.SessionOwner;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
-import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.security.cert.CertificateException;
@@ -73,7 +73,7 @@ public final class AuthFilter {
 
     private final Fabric fabric;
     private final ClusterTrustManager trust;
-    private final RejectedRequestAggregator rejections;
+    private final RejectedRequestAuditor rejections;
     private final InstantSource clock;
     private final RateLimiter anonymousLimiter;
     private final RateLimiter nodeLimiter = new RateLimiter(System::nanoTime, NODE_BURST, NODE_PER_SECOND);
@@ -89,7 +89,7 @@ public final class AuthFilter {
     public AuthFilter(
             Fabric fabric,
             ClusterTrustManager trust,
-            RejectedRequestAggregator rejections,
+            RejectedRequestAuditor rejections,
             RateLimiter anonymousLimiter,
             WebUiSessionStore sessions,
             OidcAuthenticator oidc,
@@ -118,17 +118,17 @@ public final class AuthFilter {
      * @param session the session cookie, used only if there is no {@code Authorization} header
      * @param skipRateLimit whether {@link #rateLimitAnonymous} does not apply or is called later
      */
-    public ApiCaller authenticate(
+    public ApiCallerIdentity authenticate(
             X509Certificate @Nullable [] chain,
             @Nullable String authorization,
             @Nullable String session,
             String remote,
             boolean skipRateLimit) {
-        ApiCaller caller = resolveCaller(chain, authorization, session, remote);
+        ApiCallerIdentity caller = resolveCaller(chain, authorization, session, remote);
         if (!skipRateLimit) {
             rateLimitAnonymous(caller);
         }
-        if (caller instanceof ApiCaller.Member member
+        if (caller instanceof ApiCallerIdentity.Member member
                 && !member.node().isManager()
                 && !nodeLimiter.tryAcquire(member.node().id().text())) {
             throw rateLimited("too many requests from this node; retry later");
@@ -142,7 +142,7 @@ public final class AuthFilter {
      */
     public Executor executorFor(@Nullable String authorization, @Nullable String session, String remote) {
         if (authorization != null && authorization.startsWith(ID_TOKEN_PREFIX)) {
-            rateLimitAnonymous(new ApiCaller.Anonymous(truncate(remote), null));
+            rateLimitAnonymous(new ApiCallerIdentity.Anonymous(truncate(remote), null));
             return oidc.executor();
         }
         Optional<SessionOwner> owner = session == null ? Optional.empty() : sessions.find(session);
@@ -154,7 +154,7 @@ public final class AuthFilter {
     }
 
     /** Rejects an unauthenticated request if its source address has sent too many. */
-    public void rateLimitAnonymous(ApiCaller caller) {
+    public void rateLimitAnonymous(ApiCallerIdentity caller) {
         if (caller.id() == null && !anonymousLimiter.tryAcquire(caller.remoteAddress())) {
             rejections.record("any", Reason.TOO_MANY_REQUESTS, caller.remoteAddress());
             throw rateLimited("too many unauthenticated requests from your address; retry later");
@@ -162,12 +162,12 @@ public final class AuthFilter {
     }
 
     public Optional<String> memberId(X509Certificate[] chain) {
-        return resolveCaller(chain, null, null, "") instanceof ApiCaller.Member member
+        return resolveCaller(chain, null, null, "") instanceof ApiCallerIdentity.Member member
                 ? Optional.of(member.node().id().text())
                 : Optional.empty();
     }
 
-    private ApiCaller resolveCaller(
+    private ApiCallerIdentity resolveCaller(
             X509Certificate @Nullable [] chain,
             @Nullable String authorization,
             @Nullable String session,
@@ -180,38 +180,38 @@ public final class AuthFilter {
         if (authorization != null && authorization.startsWith(BEARER_PREFIX)) {
             return OperatorCredential.parse(authorization.substring(BEARER_PREFIX.length()))
                     .flatMap(credential -> view.operator(credential.id()).filter(credential::authenticates))
-                    .<ApiCaller>map(operator -> new ApiCaller.OperatorUser(operator, remoteAddress))
-                    .orElse(new ApiCaller.Anonymous(
+                    .<ApiCallerIdentity>map(operator -> new ApiCallerIdentity.OperatorUser(operator, remoteAddress))
+                    .orElse(new ApiCallerIdentity.Anonymous(
                             remoteAddress, "operator credential is unknown, or it was revoked"));
         }
         if (session != null) {
-            ApiCaller caller = sessions.find(session)
+            ApiCallerIdentity caller = sessions.find(session)
                     .map(owner -> owner.toCaller(remoteAddress))
-                    .orElse(new ApiCaller.Anonymous(remoteAddress, "session has expired; sign in again"));
-            if (caller instanceof ApiCaller.Anonymous) {
+                    .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "session has expired; sign in again"));
+            if (caller instanceof ApiCallerIdentity.Anonymous) {
                 sessions.close(session);
             }
             return caller;
         }
         if (chain == null || chain.length == 0) {
-            return new ApiCaller.Anonymous(remoteAddress, null);
+            return new ApiCallerIdentity.Anonymous(remoteAddress, null);
         }
         try {
             return authenticateCertificate(chain, view, remoteAddress);
         } catch (CertificateException e) {
-            return new ApiCaller.Anonymous(remoteAddress, e.getMessage());
+            return new ApiCallerIdentity.Anonymous(remoteAddress, e.getMessage());
         }
     }
 
-    private ApiCaller authenticateCertificate(X509Certificate[] chain, FabricStateView view, String remoteAddress)
-            throws CertificateException {
+    private ApiCallerIdentity authenticateCertificate(
+            X509Certificate[] chain, FabricStateView view, String remoteAddress) throws CertificateException {
         X509Certificate certificate = chain[0];
         NodeIdentity identity = verifyIdentity(chain);
         Node node = view.node(identity.node()).orElse(null);
         if (node == null) {
             String cause =
                     view.removedNode(identity.node()).map(RemovedNode::cause).orElse(null);
-            return new ApiCaller.RemovedMember(identity.node(), cause, view.stateVersion(), remoteAddress);
+            return new ApiCallerIdentity.RemovedMember(identity.node(), cause, view.stateVersion(), remoteAddress);
         }
         if (node.role() != identity.role()) {
             throw new CertificateException(
@@ -221,11 +221,11 @@ public final class AuthFilter {
         Instant now = clock.instant();
         if (now.isAfter(expires)
                 && !now.isAfter(CertificateRenewalPolicy.renewableUntil(certificate, readmittedAt(node)))) {
-            return new ApiCaller.ExpiredNode(node, "expired at " + expires, view.stateVersion(), remoteAddress);
+            return new ApiCallerIdentity.ExpiredNode(node, "expired at " + expires, view.stateVersion(), remoteAddress);
         }
         if (CertificateRenewalPolicy.isNotYetValid(certificate, now)) {
             Instant notBefore = certificate.getNotBefore().toInstant();
-            return new ApiCaller.ExpiredNode(
+            return new ApiCallerIdentity.ExpiredNode(
                     node, "is not valid until " + notBefore, view.stateVersion(), remoteAddress);
         }
         if (now.isAfter(expires)) {
@@ -233,7 +233,7 @@ public final class AuthFilter {
                     + ", too long ago to be renewed; an operator must run: fabric node readmit " + node.name());
         }
         trust.requireValid(certificate);
-        return new ApiCaller.Member(node, view.stateVersion(), remoteAddress);
+        return new ApiCallerIdentity.Member(node, view.stateVersion(), remoteAddress);
     }
 
     private static Instant readmittedAt(Node node) {
@@ -241,7 +241,8 @@ public final class AuthFilter {
     }
 
     /** Checks that the caller may use a REST route. If not, it records the rejection for the audit log and throws. */
-    public void authorize(Set<AccessRequirement> allowed, ApiCaller caller, @Nullable String pathNode, String route) {
+    public void authorize(
+            Set<AccessRequirement> allowed, ApiCallerIdentity caller, @Nullable String pathNode, String route) {
         try {
             AccessRequirement.check(allowed, caller, pathNode);
         } catch (ProblemDetailsException e) {
@@ -251,13 +252,13 @@ public final class AuthFilter {
     }
 
     /** Adds one to the count of rejected requests. The count is reported in the audit log. */
-    public void recordRejection(ApiCaller caller, String route) {
+    public void recordRejection(ApiCallerIdentity caller, String route) {
         rejections.record(route, Reason.NOT_ALLOWED, caller.remoteAddress());
     }
 
     /** Rejects a write request if its API credential has exceeded the rate limit; admins are exempt. */
-    public void rateLimitWrite(ApiCaller caller) {
-        if (caller instanceof ApiCaller.ApiUser user
+    public void rateLimitWrite(ApiCallerIdentity caller) {
+        if (caller instanceof ApiCallerIdentity.ApiUser user
                 && user.access() != Operator.AccessLevel.ADMIN
                 && !operatorLimiter.tryAcquire(user.id())) {
             throw rateLimited("too many changes by this operator; retry later or use an admin credential");
@@ -265,7 +266,7 @@ public final class AuthFilter {
     }
 
     /** Rejects and audits a browser request that does not come from this manager's web UI. */
-    public void requireSameOrigin(RestExchange exchange, ApiCaller caller, String route) {
+    public void requireSameOrigin(RestExchange exchange, ApiCallerIdentity caller, String route) {
         try {
             CsrfGuard.requireSameOrigin(exchange);
         } catch (ProblemDetailsException e) {

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.rest.auth;
 
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.Set;
@@ -30,7 +30,7 @@ public final class CsrfGuard {
                 origin(exchange))) {
             throw new ProblemDetailsException(
                     403,
-                    ProblemType.CROSS_SITE,
+                    ApiProblemType.CROSS_SITE,
                     "session cookies are accepted only from this manager's"
                             + " web UI; other clients must use a credential");
         }

@@ -6,10 +6,10 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.manager.oidc.OpenIdClient;
 import io.wgfabric.manager.oidc.SignInRejectedException;
-import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import java.io.IOException;
 import java.net.URI;
@@ -83,18 +83,19 @@ public final class OidcAuthenticator implements AutoCloseable {
     }
 
     /** Authenticates a caller that presents an ID token as its credential. */
-    ApiCaller authenticate(String idToken, String remoteAddress) {
+    ApiCallerIdentity authenticate(String idToken, String remoteAddress) {
         try {
             IdentityProvider provider = requireProvider();
             return toCaller(provider, client(provider).verify(idToken, null, provider.groupsClaim()), remoteAddress);
         } catch (SignInRejectedException e) {
-            return new ApiCaller.Anonymous(remoteAddress, e.getMessage());
+            return new ApiCallerIdentity.Anonymous(remoteAddress, e.getMessage());
         } catch (IOException e) {
             throw toProblem(e);
         }
     }
 
-    private ApiCaller.OidcUser toCaller(IdentityProvider provider, OpenIdClient.Claims claims, String remoteAddress)
+    private ApiCallerIdentity.OidcUser toCaller(
+            IdentityProvider provider, OpenIdClient.Claims claims, String remoteAddress)
             throws SignInRejectedException {
         if (isExpired(provider, claims)) {
             throw new SignInRejectedException("ID token of " + claims.name() + " has expired");
@@ -103,7 +104,7 @@ public final class OidcAuthenticator implements AutoCloseable {
                 .orElseThrow(() ->
                         new SignInRejectedException(claims.name() + " is in no group that has a role in this cluster;"
                                 + " contact the identity provider's administrator"));
-        return new ApiCaller.OidcUser(claims.subject(), claims.name(), access, remoteAddress);
+        return new ApiCallerIdentity.OidcUser(claims.subject(), claims.name(), access, remoteAddress);
     }
 
     private boolean isExpired(IdentityProvider provider, OpenIdClient.Claims claims) {
@@ -136,9 +137,11 @@ public final class OidcAuthenticator implements AutoCloseable {
 
     private static ProblemDetailsException toProblem(IOException e) {
         return e instanceof SignInRejectedException
-                ? new ProblemDetailsException(401, ProblemType.UNAUTHENTICATED, String.valueOf(e.getMessage()))
+                ? new ProblemDetailsException(401, ApiProblemType.UNAUTHENTICATED, String.valueOf(e.getMessage()))
                 : new ProblemDetailsException(
-                        424, ProblemType.PROVIDER_FAILED, e.getMessage() + "; use an operator credential file instead");
+                        424,
+                        ApiProblemType.PROVIDER_FAILED,
+                        e.getMessage() + "; use an operator credential file instead");
     }
 
     /** An OIDC user with a web UI session. The refresh token is held only in this manager's memory. */
@@ -171,7 +174,7 @@ public final class OidcAuthenticator implements AutoCloseable {
 
         // Synchronized because the provider may accept each refresh token only once.
         @Override
-        public synchronized ApiCaller toCaller(String remoteAddress) {
+        public synchronized ApiCallerIdentity toCaller(String remoteAddress) {
             try {
                 IdentityProvider provider = requireProvider();
                 if (!provider.issuer().equals(originalProvider.issuer())
@@ -188,7 +191,7 @@ public final class OidcAuthenticator implements AutoCloseable {
                 }
                 return OidcAuthenticator.this.toCaller(provider, claims, remoteAddress);
             } catch (SignInRejectedException e) {
-                return new ApiCaller.Anonymous(remoteAddress, e.getMessage());
+                return new ApiCallerIdentity.Anonymous(remoteAddress, e.getMessage());
             } catch (IOException e) {
                 throw toProblem(e);
             }

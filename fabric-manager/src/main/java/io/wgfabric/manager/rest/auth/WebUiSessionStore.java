@@ -1,7 +1,7 @@
 package io.wgfabric.manager.rest.auth;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -43,10 +43,10 @@ public final class WebUiSessionStore {
         String id();
 
         /**
-         * Returns the session owner's current identity. Returns {@link ApiCaller.Anonymous} if the owner has lost
-         * access.
+         * Returns the session owner's current identity. Returns {@link ApiCallerIdentity.Anonymous} if the owner has
+         * lost access.
          */
-        ApiCaller toCaller(String remoteAddress);
+        ApiCallerIdentity toCaller(String remoteAddress);
 
         default boolean mayBlock() {
             return false;

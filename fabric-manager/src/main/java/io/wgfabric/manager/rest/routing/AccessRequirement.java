@@ -4,11 +4,11 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Operator.AccessLevel;
-import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.rest.routing.ApiCaller.ApiUser;
-import io.wgfabric.manager.rest.routing.ApiCaller.ExpiredNode;
-import io.wgfabric.manager.rest.routing.ApiCaller.Member;
-import io.wgfabric.manager.rest.routing.ApiCaller.RemovedMember;
+import io.wgfabric.core.wire.ApiProblemType;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity.ApiUser;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity.ExpiredNode;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity.Member;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity.RemovedMember;
 import java.net.InetAddress;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +41,7 @@ public enum AccessRequirement {
     /** Any caller that connects from a loopback address. */
     LOOPBACK;
 
-    private boolean allows(ApiCaller caller, @Nullable String pathNode) {
+    private boolean allows(ApiCallerIdentity caller, @Nullable String pathNode) {
         return switch (this) {
             case ANYONE -> true;
             case NODE -> caller instanceof Member member && member.node().isActive();
@@ -85,24 +85,24 @@ public enum AccessRequirement {
     /**
      * Checks that a caller meets at least one access requirement. {@code pathNode} is the node named in the URL path.
      */
-    public static void check(Set<AccessRequirement> allowed, ApiCaller caller, @Nullable String pathNode) {
+    public static void check(Set<AccessRequirement> allowed, ApiCallerIdentity caller, @Nullable String pathNode) {
         if (allowed.stream().noneMatch(requirement -> requirement.allows(caller, pathNode))) {
             throw new ProblemDetailsException(rejection(caller));
         }
     }
 
-    private static ProblemDetails rejection(ApiCaller caller) {
-        if (caller instanceof ApiCaller.Anonymous anonymous) {
+    private static ProblemDetails rejection(ApiCallerIdentity caller) {
+        if (caller instanceof ApiCallerIdentity.Anonymous anonymous) {
             return ProblemDetails.of(
                     401,
-                    ProblemType.UNAUTHENTICATED,
+                    ApiProblemType.UNAUTHENTICATED,
                     (anonymous.reason() == null ? "" : anonymous.reason() + "; ")
                             + "authenticate with a node certificate from this cluster or an operator credential");
         }
         if (caller instanceof ExpiredNode expired && !expired.node().isQuarantined()) {
             return ProblemDetails.of(
                     401,
-                    ProblemType.CERTIFICATE_EXPIRED,
+                    ApiProblemType.CERTIFICATE_EXPIRED,
                     "the certificate of node " + expired.node().name() + " " + expired.reason()
                             + "; its agent renews it automatically if the clock is correct");
         }
@@ -113,13 +113,13 @@ public enum AccessRequirement {
             return ProblemDetails.asOf(
                     removed.asOf(),
                     403,
-                    ProblemType.NODE_REMOVED,
+                    ApiProblemType.NODE_REMOVED,
                     "node " + removed.node() + " is no longer a member of this cluster"
                             + (removed.cause() == null ? "" : ": removed: " + removed.cause())
                             + "; join again with a new token");
         }
         if (caller instanceof Member member && member.node().isPending()) {
-            return ProblemDetails.asOf(member.asOf(), 403, ProblemType.NODE_PENDING, pendingMessage(member.node()));
+            return ProblemDetails.asOf(member.asOf(), 403, ApiProblemType.NODE_PENDING, pendingMessage(member.node()));
         }
         if (caller instanceof Member member && !member.node().isActive()) {
             return quarantined(member.node(), member.asOf());
@@ -132,7 +132,7 @@ public enum AccessRequirement {
         return ProblemDetails.asOf(
                 asOf,
                 403,
-                ProblemType.NODE_QUARANTINED,
+                ApiProblemType.NODE_QUARANTINED,
                 "node " + node.name() + " is quarantined: " + node.status().cause());
     }
 

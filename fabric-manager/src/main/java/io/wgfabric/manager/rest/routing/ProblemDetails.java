@@ -1,15 +1,15 @@
 package io.wgfabric.manager.rest.routing;
 
-import static io.wgfabric.core.wire.ProblemType.HEADERS_TOO_LARGE;
-import static io.wgfabric.core.wire.ProblemType.INTERNAL;
-import static io.wgfabric.core.wire.ProblemType.METHOD_NOT_ALLOWED;
-import static io.wgfabric.core.wire.ProblemType.NOT_FOUND;
-import static io.wgfabric.core.wire.ProblemType.NO_MAJORITY;
-import static io.wgfabric.core.wire.ProblemType.OUTCOME_UNKNOWN;
-import static io.wgfabric.core.wire.ProblemType.TOO_LARGE;
-import static io.wgfabric.core.wire.ProblemType.TOO_SLOW;
-import static io.wgfabric.core.wire.ProblemType.UNAVAILABLE;
-import static io.wgfabric.core.wire.ProblemType.URI_TOO_LONG;
+import static io.wgfabric.core.wire.ApiProblemType.HEADERS_TOO_LARGE;
+import static io.wgfabric.core.wire.ApiProblemType.INTERNAL;
+import static io.wgfabric.core.wire.ApiProblemType.METHOD_NOT_ALLOWED;
+import static io.wgfabric.core.wire.ApiProblemType.NOT_FOUND;
+import static io.wgfabric.core.wire.ApiProblemType.NO_MAJORITY;
+import static io.wgfabric.core.wire.ApiProblemType.OUTCOME_UNKNOWN;
+import static io.wgfabric.core.wire.ApiProblemType.TOO_LARGE;
+import static io.wgfabric.core.wire.ApiProblemType.TOO_SLOW;
+import static io.wgfabric.core.wire.ApiProblemType.UNAVAILABLE;
+import static io.wgfabric.core.wire.ApiProblemType.URI_TOO_LONG;
 import static io.wgfabric.manager.http.RestRequest.MAX_HEADER_BYTES;
 
 import io.wgfabric.api.CommandRejectedException;
@@ -21,7 +21,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.ReplicatedLogException;
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestResponse;
 import java.util.LinkedHashMap;
@@ -60,7 +60,7 @@ public record ProblemDetails(
     /** Returns the slugs (last URN segments) of all problem types. */
     public static SortedSet<String> slugs() {
         return Stream.concat(
-                        Stream.of(ProblemType.values()).map(ProblemType::slug),
+                        Stream.of(ApiProblemType.values()).map(ApiProblemType::slug),
                         Stream.of(Reason.values()).map(Reason::slug))
                 .collect(Collectors.toCollection(TreeSet::new));
     }
@@ -83,7 +83,7 @@ public record ProblemDetails(
         return of(500, INTERNAL, "internal error; see the manager's log for details");
     }
 
-    static ProblemDetails of(int status, ProblemType type, String detail) {
+    static ProblemDetails of(int status, ApiProblemType type, String detail) {
         return of(status, type.slug(), detail, StateVersion.NONE);
     }
 
@@ -92,7 +92,7 @@ public record ProblemDetails(
     }
 
     /** Returns an error response tagged with a cluster state version. The error is based on that version. */
-    static ProblemDetails asOf(StateVersion version, int status, ProblemType type, String detail) {
+    static ProblemDetails asOf(StateVersion version, int status, ApiProblemType type, String detail) {
         return of(status, type.slug(), detail, version);
     }
 

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.rest.routing;
 
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.ApiProblemType;
 import java.util.function.Supplier;
 
 /** Thrown to reject a REST request with an error response ({@link ProblemDetails}) before it reaches the Raft log. */
@@ -15,7 +15,7 @@ public final class ProblemDetailsException extends RuntimeException {
         this.problem = problem;
     }
 
-    public ProblemDetailsException(int status, ProblemType type, String detail) {
+    public ProblemDetailsException(int status, ApiProblemType type, String detail) {
         this(ProblemDetails.of(status, type, detail));
     }
 
@@ -28,15 +28,15 @@ public final class ProblemDetailsException extends RuntimeException {
     }
 
     public static ProblemDetailsException rateLimited(String detail) {
-        return new ProblemDetailsException(429, ProblemType.RATE_LIMITED, detail);
+        return new ProblemDetailsException(429, ApiProblemType.RATE_LIMITED, detail);
     }
 
     public static ProblemDetailsException unavailable(String detail) {
-        return new ProblemDetailsException(503, ProblemType.UNAVAILABLE, detail);
+        return new ProblemDetailsException(503, ApiProblemType.UNAVAILABLE, detail);
     }
 
     public static ProblemDetailsException overloaded(String detail) {
-        return new ProblemDetailsException(503, ProblemType.OVERLOADED, detail);
+        return new ProblemDetailsException(503, ApiProblemType.OVERLOADED, detail);
     }
 
     /** Runs a parser and returns its result. An {@link IllegalArgumentException} becomes an invalid request error. */

@@ -30,7 +30,7 @@ public final class RestExchange {
 
     private final RestRequest request;
     private final Map<String, String> pathParams;
-    private final ApiCaller caller;
+    private final ApiCallerIdentity caller;
     private final Map<String, String> headers;
     private int status = 200;
     private byte[] body = new byte[0];
@@ -42,7 +42,10 @@ public final class RestExchange {
      * response.
      */
     public RestExchange(
-            RestRequest request, Map<String, String> pathParams, ApiCaller caller, Map<String, String> headers) {
+            RestRequest request,
+            Map<String, String> pathParams,
+            ApiCallerIdentity caller,
+            Map<String, String> headers) {
         this.headers = headers;
         this.request = request;
         this.pathParams = pathParams;
@@ -53,7 +56,7 @@ public final class RestExchange {
         return request;
     }
 
-    public ApiCaller caller() {
+    public ApiCallerIdentity caller() {
         return caller;
     }
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastHandshake the time of the latest handshake since the peer was added, or null if none; the kernel backend
  *     reports whole seconds
  */
-public record ObservedPeer(
+public record ObservedPeerState(
         Set<Prefix> allowedIps,
         @Nullable Endpoint endpoint,
         int keepaliveSeconds,
@@ -28,12 +28,12 @@ public record ObservedPeer(
     /** The age after which WireGuard stops using a session (REJECT_AFTER_TIME). */
     public static final Duration SESSION_LIFETIME = Duration.ofMinutes(3);
 
-    public ObservedPeer {
+    public ObservedPeerState {
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
     }
 
     /** Creates a peer without a PSK. */
-    public ObservedPeer(
+    public ObservedPeerState(
             Set<Prefix> allowedIps,
             @Nullable Endpoint endpoint,
             int keepaliveSeconds,

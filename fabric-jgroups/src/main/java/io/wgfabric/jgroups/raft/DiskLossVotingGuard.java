@@ -26,7 +26,7 @@ import io.wgfabric.jgroups.raft.RaftMessage.ReadmitRequest;
  * <p>M exists only if the other voters form a quorum. Otherwise, as with two voters, the member must be removed and
  * added again.
  */
-final class EmptyDiskVotingGuard {
+final class DiskLossVotingGuard {
     private final RaftCore core;
     private final long token;
     private boolean active;
@@ -38,7 +38,7 @@ final class EmptyDiskVotingGuard {
     /** The log index of the no-op entry that this member requested from the leader. 0 if there is none. */
     private long tokenIndex;
 
-    EmptyDiskVotingGuard(RaftCore core, boolean active, long token) {
+    DiskLossVotingGuard(RaftCore core, boolean active, long token) {
         this.core = core;
         this.active = active;
         this.token = token;

@@ -25,7 +25,7 @@ import java.util.function.LongSupplier;
  * <p>The state machine itself rejects, and individually audits, attempts with a correctly signed token. After
  * {@value #MAX_AUDITED_PER_TOKEN} rejections of one token, further ones are only counted here.
  */
-public final class RejectedRequestAggregator {
+public final class RejectedRequestAuditor {
     /** The maximum number of client addresses with their own rejection counter. The others share a counter. */
     private static final int MAX_SOURCES = 64;
 
@@ -64,11 +64,11 @@ public final class RejectedRequestAggregator {
     private long budget = BURST;
     private long lastRefillNanos;
 
-    public RejectedRequestAggregator() {
+    public RejectedRequestAuditor() {
         this(System::nanoTime);
     }
 
-    RejectedRequestAggregator(LongSupplier nanoTime) {
+    RejectedRequestAuditor(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         lastRefillNanos = nanoTime.getAsLong();
     }

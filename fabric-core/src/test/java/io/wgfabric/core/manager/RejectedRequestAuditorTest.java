@@ -15,11 +15,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class RejectedRequestAggregatorTest {
+class RejectedRequestAuditorTest {
     private static final long DAY_NANOS = 86_400_000_000_000L;
 
     private final AtomicLong nanos = new AtomicLong();
-    private final RejectedRequestAggregator aggregator = new RejectedRequestAggregator(nanos::get);
+    private final RejectedRequestAuditor aggregator = new RejectedRequestAuditor(nanos::get);
 
     @AutoClose
     private final EmbeddedFabric embedded = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")));

@@ -38,7 +38,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A Raft member for scenario tests that runs this project's Raft core and write-ahead log. */
-final class RaftCoreTestMember implements RaftScenarioMember {
+final class RaftNodeTestAdapter implements RaftScenarioMember {
     private static final RaftSettings SETTINGS = RaftSettings.defaults().withFixedTiming(300, 60);
     private static final long TICK_MILLIS = 10;
     private static final int CHUNK_BYTES = 1 << 16;
@@ -74,7 +74,8 @@ final class RaftCoreTestMember implements RaftScenarioMember {
     private int crashAt = -1;
     private @Nullable Runnable beforeAppend;
 
-    RaftCoreTestMember(String id, Path directory, List<String> voters, RaftScenarioCluster cluster) throws IOException {
+    RaftNodeTestAdapter(String id, Path directory, List<String> voters, RaftScenarioCluster cluster)
+            throws IOException {
         this.id = id;
         this.directory = directory;
         this.cluster = cluster;

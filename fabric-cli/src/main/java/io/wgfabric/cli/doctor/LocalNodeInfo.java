@@ -16,19 +16,19 @@ import org.jspecify.annotations.Nullable;
  * A data directory and the identity of the node that it belongs to, if any. {@code settings} is null unless that node
  * is a manager.
  */
-record InstalledNodeInfo(
+record LocalNodeInfo(
         Path dataDir, @Nullable NodeStore node, @Nullable ServerSettings settings) {
 
-    static InstalledNodeInfo load(Path dataDir) throws IOException {
+    static LocalNodeInfo load(Path dataDir) throws IOException {
         if (Files.isDirectory(dataDir) && !Files.isExecutable(dataDir)) {
             throw new IOException("permission denied for " + dataDir + "; run as root or as its owner");
         }
         if (Files.exists(dataDir.resolve("settings.json"))) {
             NodeStore node = new NodeStore(DataDirectory.nodeDirectory(dataDir));
-            return new InstalledNodeInfo(dataDir, node, ManagerServer.settings(dataDir));
+            return new LocalNodeInfo(dataDir, node, ManagerServer.settings(dataDir));
         }
         NodeStore store = new NodeStore(dataDir);
-        return new InstalledNodeInfo(dataDir, store.hasJoined() ? store : null, null);
+        return new LocalNodeInfo(dataDir, store.hasJoined() ? store : null, null);
     }
 
     boolean hasTunnel() {

@@ -15,11 +15,11 @@ import java.util.SortedSet;
  * Provides access to the Raft log of a stopped member. Used for inspection, and for recovery after a permanent loss of
  * quorum. Not thread-safe; locks the directory until closed.
  */
-public final class OfflineRaftLog implements Closeable {
+public final class StoppedNodeRaftLog implements Closeable {
     private final WriteAheadLog wal;
     private final String self;
 
-    private OfflineRaftLog(WriteAheadLog wal, String self) {
+    private StoppedNodeRaftLog(WriteAheadLog wal, String self) {
         this.wal = wal;
         this.self = self;
     }
@@ -34,8 +34,8 @@ public final class OfflineRaftLog implements Closeable {
      *
      * @throws IOException if the log is in use, is corrupt or belongs to another member
      */
-    public static OfflineRaftLog open(Path directory, String cluster, String self) throws IOException {
-        return new OfflineRaftLog(WriteAheadLog.open(directory, WriteAheadLog.owner(cluster, self)), self);
+    public static StoppedNodeRaftLog open(Path directory, String cluster, String self) throws IOException {
+        return new StoppedNodeRaftLog(WriteAheadLog.open(directory, WriteAheadLog.owner(cluster, self)), self);
     }
 
     /**

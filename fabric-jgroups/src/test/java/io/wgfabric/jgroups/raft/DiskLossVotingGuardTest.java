@@ -17,8 +17,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests a voter that restarts under its old ID with an empty disk; see {@link EmptyDiskVotingGuard}. */
-class EmptyDiskVotingGuardTest {
+/** Tests a voter that restarts under its old ID with an empty disk; see {@link DiskLossVotingGuard}. */
+class DiskLossVotingGuardTest {
     private static final RaftSettings SETTINGS = RaftSettings.defaults().withFixedTiming(300, 60);
     private static final VoterConfiguration ABC = VoterConfiguration.of(List.of("a", "b", "c"));
     private static final RaftEntry INITIAL_CONFIGURATION = RaftEntry.configuration(1, 1, ABC);

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.Random;
 
 /** Generates random linearizable histories of a compare-and-set register with concurrent clients. */
-final class RegisterHistoryGenerator {
+final class RandomHistoryGenerator {
     private static final int VALUES = 4;
 
-    private RegisterHistoryGenerator() {}
+    private RandomHistoryGenerator() {}
 
     /**
      * Generates a random linearizable history. Each operation takes effect at a distinct time between its invocation

@@ -6,7 +6,7 @@ import java.util.Locale;
  * The error types of the REST API (RFC 9457 problem types). State machine rejections use {@link
  * io.wgfabric.api.CommandRejection.Reason} instead. Clients match on the {@link #slug}, so it must never change.
  */
-public enum ProblemType {
+public enum ApiProblemType {
     NODE_REMOVED,
     /** The node awaits an operator's approval. */
     NODE_PENDING,

@@ -43,7 +43,7 @@ import tools.jackson.databind.node.StringNode;
  * @param policy {@link #NONE}, or an {@link AccessPolicy}
  * @param signIn {@link #NONE}, or {@link IdentityProviderSettings}
  */
-public record ClusterConfig(
+public record DeclarativeClusterConfig(
         @Nullable List<Prefix> pools,
         @Nullable SortedMap<String, SortedSet<Address>> reservations,
         @Nullable MeshConfig mesh,
@@ -58,7 +58,7 @@ public record ClusterConfig(
 
     private static final long MAX_BYTES = 2 << 20;
 
-    public ClusterConfig {
+    public DeclarativeClusterConfig {
         if (reservations != null) {
             reservations.keySet().forEach(NodeName::parse);
         }
@@ -169,7 +169,7 @@ public record ClusterConfig(
     }
 
     /** Reads a configuration file. If it is invalid, throws IllegalArgumentException with the location of the error. */
-    public static ClusterConfig read(Path file) throws IOException {
+    public static DeclarativeClusterConfig read(Path file) throws IOException {
         ObjectNode tree = YamlCodec.read(file, MAX_BYTES, "pools");
         requireValues(tree, file + ": ");
         if (tree.has("policy") && !tree.get("policy").equals(NONE)) {
@@ -183,7 +183,7 @@ public record ClusterConfig(
             var signIn = YamlCodec.convert(tree.get("signIn"), IdentityProviderSettings.class, file);
             tree.set("signIn", toTree(IdentityProviderSettings.of(signIn.provider())));
         }
-        return YamlCodec.convert(tree, ClusterConfig.class, file);
+        return YamlCodec.convert(tree, DeclarativeClusterConfig.class, file);
     }
 
     private static void requireValues(JsonNode value, String path) {

@@ -8,7 +8,7 @@ import io.wgfabric.api.security.Operator;
 import org.jspecify.annotations.Nullable;
 
 /** The identity of a request's sender, as determined when the request arrived. */
-public sealed interface ApiCaller {
+public sealed interface ApiCallerIdentity {
 
     String remoteAddress();
 
@@ -21,7 +21,7 @@ public sealed interface ApiCaller {
     Actor actor();
 
     /** A caller without a valid credential. The reason is null if it presented none. */
-    record Anonymous(String remoteAddress, @Nullable String reason) implements ApiCaller {
+    record Anonymous(String remoteAddress, @Nullable String reason) implements ApiCallerIdentity {
         @Override
         public Actor actor() {
             throw new IllegalStateException("anonymous caller cannot submit commands");
@@ -29,7 +29,7 @@ public sealed interface ApiCaller {
     }
 
     /** A cluster node that calls the API. It may be quarantined. {@code asOf} is the state version checked. */
-    record Member(Node node, StateVersion asOf, String remoteAddress) implements ApiCaller {
+    record Member(Node node, StateVersion asOf, String remoteAddress) implements ApiCallerIdentity {
         @Override
         public String id() {
             return node.id().text();
@@ -46,7 +46,7 @@ public sealed interface ApiCaller {
      * this manager lags behind; {@code asOf} is the state version that was checked.
      */
     record RemovedMember(NodeId node, @Nullable String cause, StateVersion asOf, String remoteAddress)
-            implements ApiCaller {
+            implements ApiCallerIdentity {
         @Override
         public Actor actor() {
             throw new IllegalStateException("removed node cannot submit commands");
@@ -59,7 +59,7 @@ public sealed interface ApiCaller {
      *
      * @param reason phrased to follow "the certificate"
      */
-    record ExpiredNode(Node node, String reason, StateVersion asOf, String remoteAddress) implements ApiCaller {
+    record ExpiredNode(Node node, String reason, StateVersion asOf, String remoteAddress) implements ApiCallerIdentity {
         @Override
         public Actor actor() {
             throw new IllegalStateException("node with an expired or not yet valid certificate cannot submit commands");
@@ -67,7 +67,7 @@ public sealed interface ApiCaller {
     }
 
     /** A caller with the viewer, operator or admin role. */
-    sealed interface ApiUser extends ApiCaller {
+    sealed interface ApiUser extends ApiCallerIdentity {
         @Override
         String id();
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 @Tag("integration")
-class OfflineRaftLogTest {
+class StoppedNodeRaftLogTest {
     @TempDir
     Path tempDir;
 
@@ -44,11 +44,11 @@ class OfflineRaftLogTest {
         cluster.close();
     }
 
-    private OfflineRaftLog openOffline(String id) throws IOException {
-        return OfflineRaftLog.open(tempDir.resolve(id), cluster.name(), id);
+    private StoppedNodeRaftLog openOffline(String id) throws IOException {
+        return StoppedNodeRaftLog.open(tempDir.resolve(id), cluster.name(), id);
     }
 
-    private static RecordingReplica replay(OfflineRaftLog log) throws IOException {
+    private static RecordingReplica replay(StoppedNodeRaftLog log) throws IOException {
         RecordingReplica recorder = new RecordingReplica();
         log.replay(recorder);
         return recorder;
@@ -77,7 +77,7 @@ class OfflineRaftLogTest {
         List.of("a", "b", "c").forEach(cluster::stop);
         writeUncommitted("a", "two");
 
-        try (OfflineRaftLog log = openOffline("a")) {
+        try (StoppedNodeRaftLog log = openOffline("a")) {
             assertEquals(Set.of("a", "b", "c"), log.voters());
             assertEquals(List.of("one", "two"), replay(log).commands());
             log.forceSingleVoter();
@@ -95,7 +95,7 @@ class OfflineRaftLogTest {
     void membersOfDifferentEpochsDoNotConnect() throws Exception {
         cluster.startVoters("a", "b", "c").append("one");
         List.of("a", "b", "c").forEach(cluster::stop);
-        try (OfflineRaftLog log = openOffline("a")) {
+        try (StoppedNodeRaftLog log = openOffline("a")) {
             log.forceSingleVoter();
         }
         TestMember a = startAlone("a", 2);
@@ -119,7 +119,7 @@ class OfflineRaftLogTest {
         RecordingReplica source = new RecordingReplica();
         source.apply(1, "old".getBytes(UTF_8));
         byte[] state = source.snapshot().get();
-        OfflineRaftLog.create(tempDir.resolve("a"), cluster.name(), "a", state);
+        StoppedNodeRaftLog.create(tempDir.resolve("a"), cluster.name(), "a", state);
 
         TestMember a = startAlone("a", 2);
         a.append("new");
@@ -131,17 +131,17 @@ class OfflineRaftLogTest {
         cluster.stop("b");
         assertThrows(
                 IllegalStateException.class,
-                () -> OfflineRaftLog.create(tempDir.resolve("b"), cluster.name(), "b", state));
+                () -> StoppedNodeRaftLog.create(tempDir.resolve("b"), cluster.name(), "b", state));
     }
 
     @Test
     void rejectsLogInUseOrOwnedByAnotherMember() throws Exception {
         cluster.bootstrap("a");
 
-        assertTrue(OfflineRaftLog.exists(tempDir.resolve("a")));
-        assertFalse(OfflineRaftLog.exists(tempDir.resolve("z")));
+        assertTrue(StoppedNodeRaftLog.exists(tempDir.resolve("a")));
+        assertFalse(StoppedNodeRaftLog.exists(tempDir.resolve("z")));
         assertThrows(IOException.class, () -> openOffline("a"));
         cluster.stop("a");
-        assertThrows(IOException.class, () -> OfflineRaftLog.open(tempDir.resolve("a"), cluster.name(), "b"));
+        assertThrows(IOException.class, () -> StoppedNodeRaftLog.open(tempDir.resolve("a"), cluster.name(), "b"));
     }
 }

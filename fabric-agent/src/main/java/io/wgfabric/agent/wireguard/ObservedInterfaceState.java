@@ -19,29 +19,29 @@ import org.jspecify.annotations.Nullable;
  * @param routes the routes through this interface, by destination: those in the overlay routing table and the default
  *     routes in the exit node table, excluding routes that the kernel created
  */
-public record ObservedInterface(
+public record ObservedInterfaceState(
         boolean exists,
         boolean up,
         int mtu,
         @Nullable PublicKey publicKey,
         int listenPort,
         Set<Address> addresses,
-        Map<PublicKey, ObservedPeer> peers,
+        Map<PublicKey, ObservedPeerState> peers,
         Map<Prefix, IpRoute> routes) {
 
-    public ObservedInterface {
+    public ObservedInterfaceState {
         addresses = Collections.unmodifiableSet(new TreeSet<>(addresses));
         peers = Collections.unmodifiableMap(new TreeMap<>(peers));
         routes = Collections.unmodifiableMap(new TreeMap<>(routes));
     }
 
-    public static ObservedInterface absent() {
-        return new ObservedInterface(false, false, 0, null, 0, Set.of(), Map.of(), Map.of());
+    public static ObservedInterfaceState absent() {
+        return new ObservedInterfaceState(false, false, 0, null, 0, Set.of(), Map.of(), Map.of());
     }
 
-    ObservedInterface filterPeers(Set<PublicKey> keys) {
-        Map<PublicKey, ObservedPeer> retained = new TreeMap<>(peers);
+    ObservedInterfaceState filterPeers(Set<PublicKey> keys) {
+        Map<PublicKey, ObservedPeerState> retained = new TreeMap<>(peers);
         retained.keySet().retainAll(keys);
-        return new ObservedInterface(exists, up, mtu, publicKey, listenPort, addresses, retained, routes);
+        return new ObservedInterfaceState(exists, up, mtu, publicKey, listenPort, addresses, retained, routes);
     }
 }

@@ -14,7 +14,7 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
  * once, their handshakes would compete for CPU with each other and with the Raft threads until all of them timed out.
  * Instead, most clients wait in the kernel's accept queue at no cost and are served in arrival order.
  */
-final class ThrottlingConnector extends ServerConnector {
+final class ThrottlingJettyConnector extends ServerConnector {
     /** The accept backlog. With the Java default of 50, further clients would wait for a TCP retransmission. */
     private static final int ACCEPT_QUEUE_SIZE = 4_096;
 
@@ -31,7 +31,7 @@ final class ThrottlingConnector extends ServerConnector {
 
     private final QueuedThreadPool threads;
 
-    ThrottlingConnector(Server server, QueuedThreadPool threads, ConnectionFactory... factories) {
+    ThrottlingJettyConnector(Server server, QueuedThreadPool threads, ConnectionFactory... factories) {
         super(server, factories);
         this.threads = threads;
         setAcceptQueueSize(ACCEPT_QUEUE_SIZE);
