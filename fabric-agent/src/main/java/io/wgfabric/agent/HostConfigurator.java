@@ -122,8 +122,12 @@ final class HostConfigurator implements ReconcileLoop.Host {
             filterScope = DesiredStateFactory.filterScope(netmap, self);
             if (!Objects.equals(netmap.rules(), rules)) {
                 rules = netmap.rules();
-                String policy = rules == null ? "no access policy" : "an access policy with " + rules.size() + " rules";
-                LOGGER.log(Level.INFO, "Netmap revision {0} has " + policy, netmap.revision());
+                if (rules == null) {
+                    LOGGER.log(Level.INFO, "Netmap revision {0} has no access policy", netmap.revision());
+                } else {
+                    String format = "Netmap revision {0} has an access policy with {1} rules";
+                    LOGGER.log(Level.INFO, format, netmap.revision(), rules.size());
+                }
             }
         }
         return filterScope;
@@ -139,15 +143,13 @@ final class HostConfigurator implements ReconcileLoop.Host {
         ForwardingConfigurator.Config allowed = requested.restrictTo(advertised);
         if (!allowed.equals(requested) && !requested.equals(lastRestricted)) {
             boolean relayingDenied = requested.relays() && !allowed.relays();
-            String traffic = relayingDenied
-                    ? "traffic between other nodes"
-                    : "some of the traffic to " + requested.localSubnets();
-            LOGGER.log(
-                    Level.WARNING,
-                    "Not forwarding " + traffic
+            String message = relayingDenied
+                    ? "Not relaying traffic between other nodes: this host has not offered to be a hub;"
+                            + " add 'hub' to its routes with 'fabric peer advertise-routes'"
+                    : "Not forwarding some of the traffic to " + requested.localSubnets()
                             + ": this host forwards only to the routes that it advertises, currently "
-                            + settings.advertisedRoutes()
-                            + "; add routes with 'fabric peer advertise-routes'");
+                            + settings.advertisedRoutes() + "; add routes with 'fabric peer advertise-routes'";
+            LOGGER.log(Level.WARNING, message);
         }
         lastRestricted = allowed.equals(requested) ? null : requested;
         return allowed;

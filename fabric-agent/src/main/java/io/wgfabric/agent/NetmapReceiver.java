@@ -197,8 +197,8 @@ final class NetmapReceiver implements AutoCloseable {
         @Override
         public boolean onRejected(String slug, String message, StateVersion asOf) {
             if (asOf.isBefore(netmapStore.latestVersion())) {
-                String format = "Ignoring an error from an out-of-date manager (its state version is {0},"
-                        + " but this node has seen {1}): {2}";
+                String format = "Ignoring an error that may be obsolete, because the manager that sent it is lagging"
+                        + " (it is at {0}; this node has already seen {1}): {2}";
                 LOGGER.log(Level.INFO, format, asOf, netmapStore.latestVersion(), message);
                 return false;
             }

@@ -79,8 +79,9 @@ final class LocalCliSocketServer implements AutoCloseable {
                 throw e;
             }
         } catch (IOException | UnsupportedOperationException e) {
-            LOGGER.log(
-                    Level.DEBUG, "Cannot listen for CLI commands; they will run in their own JVM: {0}", e.getMessage());
+            String format = "Cannot open the local socket that speeds up 'fabric' commands;"
+                    + " they still work, but start more slowly: {0}";
+            LOGGER.log(Level.DEBUG, format, e.getMessage());
             return () -> {};
         }
     }

@@ -239,7 +239,8 @@ final class PeerCommand {
 
         @Option(
                 names = "--withdraw",
-                description = "Confirm that this node stops advertising any approved route that you do not list.")
+                description =
+                        "Allow the new list to omit routes that are already approved. Those routes are withdrawn.")
         private boolean withdraw;
 
         @Override
@@ -353,8 +354,10 @@ final class PeerCommand {
                 throw new IllegalArgumentException("the hosts-file setting must be 'on' or 'off'");
             }
             nodeOptions.store().hostSettings().saveDnsEnabled(setting.equals("on"));
-            String action = setting.equals("on") ? "maintain node names in" : "remove node names from";
-            nodeOptions.println("The agent will " + action + " /etc/hosts.");
+            nodeOptions.println(
+                    setting.equals("on")
+                            ? "The agent will maintain node names in /etc/hosts."
+                            : "The agent will remove node names from /etc/hosts.");
             return 0;
         }
     }

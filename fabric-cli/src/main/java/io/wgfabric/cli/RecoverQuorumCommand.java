@@ -73,9 +73,8 @@ final class RecoverQuorumCommand implements Callable<Integer> {
     static void printNextSteps(
             PrintWriter out, String operation, long epoch, Revision revision, Object manager, Path dataDir) {
         out.println();
-        out.println(operation + " complete: " + manager + " is now the only manager"
-                + " (state version: revision " + revision + " of epoch " + epoch + ")."
-                + " Start it, then add more managers:");
+        out.println(operation + " complete: " + manager + " is now the only manager. The cluster begins epoch " + epoch
+                + " at revision " + revision + ". Start this manager, then add more:");
         out.println();
         out.println("    fabric server run --data " + dataDir);
         out.println("    fabric token create --role manager --data " + dataDir);

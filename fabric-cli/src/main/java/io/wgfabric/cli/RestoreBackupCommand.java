@@ -82,8 +82,8 @@ final class RestoreBackupCommand implements Callable<Integer> {
         out.println("Peers reconnect automatically if this manager uses the address of one of the old "
                 + "managers. Otherwise, run on each peer: fabric peer run --manager " + settings.advertise() + ":"
                 + settings.advertisedPort());
-        out.println("Revocations, quarantines and removals made after the"
-                + " backup are lost. Review and repeat them now.");
+        out.println("If you revoked credentials, or quarantined or removed nodes, after the backup was taken,"
+                + " do so again now: the restore has undone those changes.");
         out.flush();
         return 0;
     }

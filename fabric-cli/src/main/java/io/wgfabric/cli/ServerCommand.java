@@ -334,7 +334,8 @@ final class ServerCommand {
 
     @Command(
             name = "run",
-            description = "Run the existing manager on this host. Omitted options keep their previous values.",
+            description = "Start a manager that was set up earlier with 'fabric server init' or 'fabric server join'."
+                    + " Omitted options keep their previous values.",
             footer = {
                 "  fabric server run --data /srv/fabric",
                 "  fabric server run --advertise 10.1.0.1 --manager 10.1.0.2   after IP changes",

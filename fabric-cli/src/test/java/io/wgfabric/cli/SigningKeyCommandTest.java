@@ -47,7 +47,7 @@ class SigningKeyCommandTest extends ClusterTestBase {
         await().atMost(TIMEOUT).until(() -> row("ca").matches("ca +retiring +2 +1 +2 .* 1"));
         CapturedCliResult unconfirmed = run("key", "retire", "ca");
         assertExitCode(1, unconfirmed);
-        String warning = ": 1 node(s) may not have a certificate from the new CA and would have to rejoin; wait";
+        String warning = ": 1 node(s) may still use a certificate from the old CA and would have to rejoin if";
         assertTrue(unconfirmed.err().contains(warning), unconfirmed.err());
         assertTrue(row("ca").contains("retiring"));
 

@@ -92,9 +92,9 @@ public final class ControlPlaneException extends RuntimeException {
     static ControlPlaneException unreachable(String manager, IOException e) {
         if (hasCause(e, SSLHandshakeException.class)
                 && (hasCause(e, EOFException.class) || rootMessage(e).equals(HANDSHAKE_TERMINATED))) {
-            String advice = "it is shutting down or has too many connections; try again";
-            return new ControlPlaneException(
-                    UNREACHABLE, "unreachable", "manager " + manager + " closed the connection: " + advice, e);
+            String message = "manager " + manager
+                    + " closed the connection: it is shutting down or has too many connections; try again";
+            return new ControlPlaneException(UNREACHABLE, "unreachable", message, e);
         }
         if (hasCause(e, SSLHandshakeException.class)) {
             String message = "manager " + manager + " does not belong to this cluster: " + rootMessage(e);

@@ -72,8 +72,9 @@ final class HostsFile {
             }
             return false;
         } catch (IOException | UnsupportedOperationException e) {
-            String reason = "cannot determine whether it is shared with another network namespace: " + e.getMessage();
-            LOGGER.log(Level.WARNING, "Not updating " + DEFAULT_PATH + ": " + reason);
+            String format =
+                    "Not updating {0}: cannot determine whether another network namespace shares this file: {1}";
+            LOGGER.log(Level.WARNING, format, DEFAULT_PATH, e.getMessage());
             return true;
         }
     }

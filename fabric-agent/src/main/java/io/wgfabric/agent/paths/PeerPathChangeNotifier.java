@@ -58,7 +58,8 @@ public final class PeerPathChangeNotifier implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            String message = "Cannot receive path change notifications from peers on {0}; failover may be slower: {1}";
+            String message = "Cannot listen on {0} for peers reporting a broken direct connection to this node;"
+                    + " failover may be slower: {1}";
             LOGGER.log(Level.DEBUG, message, localAddress, e.getMessage());
             close();
         }
@@ -114,7 +115,7 @@ public final class PeerPathChangeNotifier implements AutoCloseable {
             try {
                 socket.close();
             } catch (IOException e) {
-                String message = "Failed to close the UDP socket for path change notifications: {0}";
+                String message = "Failed to close the UDP socket used to tell peers about broken connections: {0}";
                 LOGGER.log(Level.DEBUG, message, e.getMessage());
             }
         }

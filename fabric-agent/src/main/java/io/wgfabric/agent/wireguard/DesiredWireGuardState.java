@@ -45,8 +45,8 @@ public record DesiredWireGuardState(
         }
         if (spare != null && spare.listenPort() == main.listenPort()) {
             throw new IllegalArgumentException(
-                    "the main and spare interfaces cannot both listen on port " + main.listenPort()
-                            + "; the spare WireGuard interface, used during key rotation, needs its own port");
+                    "a node uses a second WireGuard interface during key rotation, which needs"
+                            + " its own port, but both interfaces are set to port " + main.listenPort());
         }
         requireDisjoint(peers, spare != null);
     }

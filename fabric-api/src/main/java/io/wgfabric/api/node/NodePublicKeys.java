@@ -44,7 +44,9 @@ public record NodePublicKeys(
                             + " run 'fabric device add', or open the link that 'fabric token create' printed");
         }
         if (main.equals(spare)) {
-            throw new IllegalArgumentException("a node's two WireGuard interfaces must have different public keys");
+            throw new IllegalArgumentException(
+                    "a node needs two different WireGuard public keys: a main key, and a spare"
+                            + " key for use during key rotation");
         }
     }
 

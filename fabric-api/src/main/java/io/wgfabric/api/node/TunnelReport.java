@@ -28,9 +28,13 @@ public record TunnelReport(
 
     public TunnelReport {
         Objects.requireNonNull(other);
-        if (handshakeSeconds != null && (via != null || handshakeSeconds < 0 || handshakeSeconds > MAX_SECONDS)) {
-            throw new IllegalArgumentException("invalid tunnel report: handshake age must be 0 to " + MAX_SECONDS
-                    + " seconds, and must be omitted for a relayed tunnel");
+        if (handshakeSeconds != null && via != null) {
+            throw new IllegalArgumentException(
+                    "cannot report a last handshake time for a peer reached through a relay");
+        }
+        if (handshakeSeconds != null && (handshakeSeconds < 0 || handshakeSeconds > MAX_SECONDS)) {
+            throw new IllegalArgumentException(
+                    "the time since the last WireGuard handshake must be 0 to " + MAX_SECONDS + " seconds");
         }
         if (other.equals(via)) {
             throw new IllegalArgumentException("a peer cannot be its own relay");

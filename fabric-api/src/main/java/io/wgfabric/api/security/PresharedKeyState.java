@@ -15,10 +15,10 @@ public record PresharedKeyState(int generation, boolean on) {
     public static final PresharedKeyState INITIAL = new PresharedKeyState(0, false);
 
     public PresharedKeyState {
-        if (generation < 0 || (on && generation == 0)) {
+        int minimum = on ? 1 : 0;
+        if (generation < minimum) {
             throw new IllegalArgumentException(
-                    "PSK generation (the version number of the pre-shared keys) must not be negative,"
-                            + " and must be at least 1 when PSKs are enabled");
+                    "pre-shared key version must be at least " + minimum + ", got " + generation);
         }
     }
 

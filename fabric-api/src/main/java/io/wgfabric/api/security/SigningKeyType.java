@@ -22,7 +22,8 @@ public enum SigningKeyType {
                 return key;
             }
         }
-        throw new IllegalArgumentException("invalid signing key type: must be 'token', 'config' or 'authority'");
+        throw new IllegalArgumentException("invalid signing key type: use 'token' for the join token key,"
+                + " 'config' for the netmap key or 'authority' for the CA key");
     }
 
     public String text() {

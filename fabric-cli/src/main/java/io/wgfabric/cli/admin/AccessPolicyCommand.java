@@ -74,8 +74,8 @@ public final class AccessPolicyCommand {
     private static String formatImpact(PolicyImpact effect) {
         return effect.pairs() == null
                 ? ""
-                : "Access is reduced for " + effect.closed() + " of " + effect.pairs() + " node pairs and extended for "
-                        + effect.opened() + ".\n";
+                : "Of " + effect.pairs() + " node pairs, " + effect.closed() + " lose some access and "
+                        + effect.opened() + " gain some.\n";
     }
 
     @Command(

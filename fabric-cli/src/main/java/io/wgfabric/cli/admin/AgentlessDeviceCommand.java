@@ -189,9 +189,8 @@ public final class AgentlessDeviceCommand {
             List<String> extensions = WireGuardClientConfigWriter.extensions(platform);
             if (outputFile == null) {
                 if (extensions.size() > 1) {
-                    throw new IllegalArgumentException("this --platform needs two configuration files, so --out is"
-                            + " required, e.g. --out fabric" + extensions.get(0)
-                            + " (the second file is written next to it)");
+                    throw new IllegalArgumentException("--out FILE is required, because the selected platform needs two"
+                            + " configuration files (" + String.join(" and ", extensions) + ")");
                 }
                 return List.of();
             }
@@ -310,8 +309,8 @@ public final class AgentlessDeviceCommand {
         @Override
         protected void run() throws IOException {
             if (newKey) {
-                confirmation.require("Replace the gateway key? Every agentless device is disconnected"
-                        + " until you put the new public key in its configuration.");
+                confirmation.require("Replace the WireGuard key of the nodes that agentless devices connect to?"
+                        + " Each device is disconnected until you put the new public key in its configuration.");
             }
             ManagerResponse<GatewayList> gateways = nodes == null && host == null && port == null && !newKey
                     ? client.api().getGateways()
@@ -350,8 +349,8 @@ public final class AgentlessDeviceCommand {
         @Option(
                 names = "--gateway",
                 paramLabel = "NODE",
-                description = "Gateway node that takes over from the WireGuard server being imported. Repeatable."
-                        + " Default: the current gateways.")
+                description = "Node that the imported WireGuard clients will connect to instead of their old server."
+                        + " Repeatable. Default: the cluster's current gateway nodes.")
         private @Nullable List<String> nodes;
 
         @Option(
@@ -362,8 +361,8 @@ public final class AgentlessDeviceCommand {
 
         @Option(
                 names = "--allow-no-exit-node",
-                description = "Import even if the gateways are not exit nodes. Devices that reached"
-                        + " the internet through the old WireGuard server lose that access.")
+                description = "Import even if the WireGuard clients would lose internet access through the VPN,"
+                        + " because the nodes that they will connect to are not exit nodes.")
         private boolean noExit;
 
         @Override
@@ -376,8 +375,8 @@ public final class AgentlessDeviceCommand {
             int count = server.peers().size();
             ManagerResponse<GatewayList> response = importBatch(server, 0);
             for (int imported = BATCH_SIZE; imported < count; imported += BATCH_SIZE) {
-                printer.note("Imported " + imported + " of " + count
-                        + " peers. If the import fails, rerun the command to resume.");
+                printer.note("Importing WireGuard clients: " + imported + " of " + count
+                        + " done so far. If interrupted, rerun the command to resume.");
                 importBatch(server, imported);
             }
             String summary = "Imported " + count

@@ -22,8 +22,8 @@ public final class ClusterTimeCommand {
 
     @Command(
             name = "show",
-            description = "Compare the cluster's clock, which decides when join tokens expire, with the managers'"
-                    + " system clocks.",
+            description = "Show the time that the cluster uses to expire join tokens, and whether it differs from the"
+                    + " managers' system clocks.",
             footer = "  fabric time show -o json")
     static final class ShowCommand extends AbstractApiCommand {
         @Override
@@ -46,9 +46,10 @@ public final class ClusterTimeCommand {
     @Command(
             name = "set",
             description = {
-                "Reset the cluster's clock to match the managers' system clocks.",
-                "Join tokens and node quarantines that would then start in the future start now instead, and keep"
-                        + " their duration. Requires the admin role."
+                "Reset the time that the cluster uses to expire join tokens, so that it matches the managers' system"
+                        + " clocks.",
+                "If this sets the time back, join tokens and node quarantines dated after the new time restart now"
+                        + " with their original duration. Requires the admin role."
             },
             footer = "  fabric time set")
     static final class SetCommand extends AbstractApiCommand {

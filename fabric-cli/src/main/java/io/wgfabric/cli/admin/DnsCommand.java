@@ -71,8 +71,8 @@ public final class DnsCommand {
         protected void run() throws IOException {
             DnsRecord record = new DnsRecord(new NodeName(name), target);
             if (!record.type().equals(type.toUpperCase(Locale.ROOT))) {
-                throw new IllegalArgumentException(
-                        "target " + target + " requires a record of type " + record.type() + ", not " + type);
+                throw new IllegalArgumentException("a DNS record that points to " + target + " must be of type "
+                        + record.type() + ", not " + type);
             }
             printer.print(
                     client.api().addDnsRecord(record.name(), target),
@@ -142,10 +142,10 @@ public final class DnsCommand {
                             : new Endpoint(Address.parse(server), 53))
                     .toList();
             DnsSettings.Upstream upstream = new DnsSettings.Upstream(domain, parsed);
-            String resolvers = parsed.isEmpty() ? "their default DNS servers" : String.join(", ", servers);
-            printer.print(
-                    client.api().setDnsUpstream(upstream),
-                    dns -> "Nodes now resolve " + domain + " through " + resolvers + ".\n");
+            String message = parsed.isEmpty()
+                    ? "Nodes now resolve " + domain + " through their default DNS servers.\n"
+                    : "Nodes now resolve " + domain + " through " + String.join(", ", servers) + ".\n";
+            printer.print(client.api().setDnsUpstream(upstream), dns -> message);
         }
     }
 }

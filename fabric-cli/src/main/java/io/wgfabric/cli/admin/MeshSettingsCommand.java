@@ -100,8 +100,8 @@ public final class MeshSettingsCommand {
                 names = "--pre-shared-keys",
                 paramLabel = "on|off",
                 converter = ToggleConverter.class,
-                description =
-                        "Add a pre-shared key (PSK) to every tunnel. Requires all agents to run this version or newer.")
+                description = "Add a pre-shared key (PSK) to every tunnel. Upgrade all agents first:"
+                        + " an agent without PSK support rejects the new configuration.")
         private @Nullable Toggle presharedKeys;
 
         @Override

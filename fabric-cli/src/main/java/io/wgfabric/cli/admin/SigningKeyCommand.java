@@ -115,8 +115,9 @@ public final class SigningKeyCommand {
             int outdatedNodes = current.oldest() < current.used() ? Objects.requireNonNullElse(current.behind(), 0) : 0;
             if (outdatedNodes > 0 && !confirmation.isPreconfirmed()) {
                 throw new IOException(
-                        outdatedNodes + " node(s) may not have a certificate from the new CA and would have to rejoin;"
-                                + " wait until 'fabric key list' shows no outdated nodes, or rerun with --yes");
+                        outdatedNodes + " node(s) may still use a certificate from the old CA and would have to"
+                                + " rejoin if you retire it now; wait until 'fabric key list' shows 0 under"
+                                + " OUTDATED NODES, or rerun with --yes");
             }
             confirmation.require("Stop trusting everything signed by the old " + displayName(key) + " key?");
             printer.print(

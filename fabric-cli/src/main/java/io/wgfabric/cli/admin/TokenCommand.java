@@ -102,7 +102,8 @@ public final class TokenCommand {
                 required = true,
                 paramLabel = "ROLE",
                 converter = RoleConverter.class,
-                description = "Role of the joining node: peer, device or manager (alias: mgmt).")
+                description = "Role of the joining node: peer (runs the agent), device (a plain WireGuard client,"
+                        + " such as a phone) or manager (alias: mgmt).")
         private Role role = Role.PEER;
 
         @Option(

@@ -22,7 +22,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 /** Implements {@code fabric doctor}, which runs diagnostics and prints the findings. */
 @Command(
         name = "doctor",
-        description = "Diagnose this host, its node and the managers that it knows, and suggest fixes. Changes"
+        description = "Check this host and the cluster's managers for problems, and suggest fixes. Changes"
                 + " nothing. Exits with status 1 if a check fails; warnings do not count.",
         footer = {
             "  fabric doctor                          works before joining, too",

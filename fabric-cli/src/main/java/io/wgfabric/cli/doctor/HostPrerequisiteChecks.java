@@ -51,7 +51,7 @@ final class HostPrerequisiteChecks {
             String message = "root lacks CAP_NET_ADMIN and cannot create network interfaces";
             return failed("root", message, "start the container with --cap-add NET_ADMIN");
         }
-        return failed("root", "running as " + user + ", not root", "run this command and the node as root");
+        return failed("root", "running as " + user + ", not root", "run 'fabric' as root, e.g. with sudo");
     }
 
     static List<DiagnosticResult> checkPrograms(WireGuardBackendFactory.HostCapabilities capabilities) {
@@ -96,8 +96,8 @@ final class HostPrerequisiteChecks {
         if (versionKnown && old && !needsOld) {
             String message = "wireguard-go " + capabilities.version()
                     + " is slow: newer versions have five times its throughput";
-            String remedy =
-                    "on Debian 12, enable backports, run 'apt install -t bookworm-backports wireguard-go' and reboot";
+            String remedy = "on Debian 12, enable backports and run 'apt install -t bookworm-backports wireguard-go';"
+                    + " then reboot so that running tunnels switch to the new version";
             return warning("wireguard", message, remedy);
         }
         if (versionKnown && !old && needsOld) {
@@ -151,8 +151,8 @@ final class HostPrerequisiteChecks {
         if (limits.isEmpty()) {
             return List.of();
         }
-        String message = nodes + " nodes in the cluster; the kernel's neighbor (ARP) table is limited to "
-                + Collections.min(limits.values());
+        String message = "the kernel's neighbor (ARP) table holds up to " + Collections.min(limits.values())
+                + " entries; this host may need one for each of the cluster's " + nodes + " nodes";
         String remedy = limits.entrySet().stream()
                 .filter(limit -> limit.getValue() <= nodes)
                 .map(limit -> " " + limit.getKey() + "=" + 2 * nodes)
@@ -183,8 +183,10 @@ final class HostPrerequisiteChecks {
                 // Only a warning: the files have their own permissions, and volumes are often mounted this way.
                 findings.add(warning("rights", mode.path() + " is accessible to other users", remedy));
             } else {
-                String access = writable ? "writable" : "readable";
-                findings.add(failed("rights", mode.path() + " is " + access + " by other users", remedy));
+                String message = writable
+                        ? mode.path() + " is writable by other users"
+                        : mode.path() + " is readable by other users";
+                findings.add(failed("rights", message, remedy));
             }
         }
         return findings.isEmpty()

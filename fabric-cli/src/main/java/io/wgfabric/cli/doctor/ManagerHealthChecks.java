@@ -98,16 +98,14 @@ final class ManagerHealthChecks {
         }
         if (error.type().equals("untrusted") && report.clockOffset() != null) {
             // A manager that reported its time has proved that it belongs to the cluster.
-            String message = "the certificate of " + report.address() + " is expired or not yet valid";
-            return report.clockOffset().abs().compareTo(CLOCK_SKEW_LIMIT) < 0
-                    ? failed(
-                            "manager",
-                            message + ", although that manager's clock agrees with this host's",
-                            "restart that manager to renew the certificate")
-                    : failed(
-                            "manager",
-                            message + " according to the local clock",
-                            "sync the clocks of this host and that manager with NTP");
+            if (report.clockOffset().abs().compareTo(CLOCK_SKEW_LIMIT) < 0) {
+                String message = "the certificate of manager " + report.address()
+                        + " is expired or not yet valid, and clock skew is not the cause";
+                return failed("manager", message, "restart that manager to renew the certificate");
+            }
+            String message = "the certificate of manager " + report.address()
+                    + " is expired or not yet valid according to this host's clock";
+            return failed("manager", message, "sync the clocks of this host and that manager with NTP");
         }
         if (error.type().equals("untrusted")) {
             String remedy = "check which process is using that port (" + error.getMessage() + ")";
@@ -161,10 +159,10 @@ final class ManagerHealthChecks {
             }
         }
         if (clusterLead.compareTo(ClusterClock.MAX_SKEW) > 0) {
-            String message = "the cluster's clock is " + formatSkew(clusterLead)
+            String message = "the time recorded in the cluster state is " + formatSkew(clusterLead)
                     + " ahead of the managers' system clocks; join tokens and other time limits do not expire"
-                    + " until the system clocks catch up";
-            String remedy = "check the managers' system clocks; if they are correct, reset the cluster's clock"
+                    + " until those clocks catch up";
+            String remedy = "check the managers' system clocks; if they are correct, reset the recorded time"
                     + " with 'fabric time set'";
             findings.add(failed("time", message, remedy));
         }
@@ -235,8 +233,8 @@ final class ManagerHealthChecks {
         for (Map.Entry<StateVersion, List<ManagerReport>> group :
                 byStateVersion.headMap(newest).entrySet()) {
             String names = group.getValue().stream().map(ManagerReport::name).collect(Collectors.joining(", "));
-            String message =
-                    names + " is lagging at revision " + group.getKey().revision() + " of " + newest.revision();
+            String message = names + " is lagging: it has reached revision "
+                    + group.getKey().revision() + " of the cluster state, but the latest is " + newest.revision();
             findings.add(warning(STATE_CHECK, message, "restart the lagging manager if it does not catch up"));
         }
         if (findings.isEmpty()) {
@@ -276,9 +274,10 @@ final class ManagerHealthChecks {
     }
 
     static DiagnosticResult unreachableThroughVpn(ManagerReport report, String tunnel) {
-        String message = "no response from " + report.address() + ", which is routed through the tunnel " + tunnel;
-        String remedy = "allow traffic to the managers in the VPN that uses " + tunnel
-                + ", or exclude their addresses from that VPN's routes";
+        String message = "no response from manager " + report.address() + "; another VPN (interface " + tunnel
+                + ") carries the traffic to it and may be blocking it";
+        String remedy = "configure the VPN on interface " + tunnel
+                + " to allow traffic to the managers, or exclude the managers' addresses from its routes";
         return failed("manager", message, remedy);
     }
 }

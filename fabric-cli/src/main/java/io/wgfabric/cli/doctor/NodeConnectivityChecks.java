@@ -82,7 +82,6 @@ final class NodeConnectivityChecks {
     }
 
     private static DiagnosticResult checkPath(DiagnosedNode from, DiagnosedNode to) {
-        String direction = from.name() + " to " + to.name();
         PairInfo pair = from.pairWith(to);
         if (pair == null) {
             return warning(
@@ -93,13 +92,18 @@ final class NodeConnectivityChecks {
         if (pair.path().equals("relayed")) {
             String remedy = "for a direct path, allow " + from.describePort() + " or " + to.describePort()
                     + " through firewalls and NATs";
-            return warning("pair", direction + " is relayed through " + Objects.toString(pair.via(), "a hub"), remedy);
+            String message = "the tunnel from " + from.name() + " to " + to.name() + " is relayed through "
+                    + Objects.toString(pair.via(), "a hub");
+            return warning("pair", message, remedy);
         }
         long handshakeAge = Objects.requireNonNullElse(pair.handshakeSeconds(), Long.MAX_VALUE);
+        if (handshakeAge <= MAX_SESSION_SECONDS) {
+            String message = from.name() + " has a direct tunnel to " + to.name() + ", last handshake " + handshakeAge
+                    + " s ago";
+            return ok("pair", message);
+        }
         String remedy = "allow " + to.describePort()
                 + " through firewalls, or set up a relay that both nodes can reach with 'fabric node hub'";
-        return handshakeAge <= MAX_SESSION_SECONDS
-                ? ok("pair", direction + " is direct, last handshake " + handshakeAge + " s ago")
-                : failed("pair", "the tunnel from " + direction + " has no recent WireGuard handshake", remedy);
+        return failed("pair", from.name() + " has had no recent WireGuard handshake with " + to.name(), remedy);
     }
 }

@@ -51,11 +51,15 @@ public final class YamlCodec {
         try {
             return Json.mapper().treeToValue(tree, type);
         } catch (JacksonException e) {
+            String location = e.getPathReference().replaceAll("[\\w.$]+\\[", "[");
+            if (e instanceof ValueInstantiationException && e.getCause() instanceof NullPointerException) {
+                String entry = location.isEmpty() ? "the top level" : location;
+                throw new IllegalArgumentException(file + ": a required value is missing at " + entry, e);
+            }
             String reason = e instanceof ValueInstantiationException && e.getCause() instanceof RuntimeException cause
-                    ? (cause instanceof NullPointerException ? "a required value is missing" : cause.getMessage())
+                    ? cause.getMessage()
                     : e.getOriginalMessage().replaceAll(" \\(class [\\w.$]+\\), not marked as ignorable", "");
-            throw new IllegalArgumentException(
-                    file + ": " + e.getPathReference().replaceAll("[\\w.$]+\\[", "[") + " " + reason, e);
+            throw new IllegalArgumentException(file + ": " + location + " " + reason, e);
         }
     }
 

@@ -16,15 +16,16 @@ public final class FastArgParser {
         for (Iterator<String> iterator = args.iterator(); iterator.hasNext(); ) {
             String[] option = iterator.next().split("=", 2);
             String value = option.length == 2 ? option[1] : iterator.hasNext() ? iterator.next() : "";
-            if (options.put(option[0], requireLiteral(value)) != null) {
+            if (options.put(option[0], requireLiteral(option[0], value)) != null) {
                 throw new IllegalArgumentException("option " + option[0] + " is given more than once");
             }
         }
     }
 
-    private static String requireLiteral(String value) {
+    private static String requireLiteral(String option, String value) {
         if (value.isEmpty() || value.startsWith("-") || value.startsWith("@")) {
-            throw new IllegalArgumentException("option value is missing or starts with '-' or '@'");
+            throw new IllegalArgumentException("option " + option
+                    + " needs a value that does not look like another option (-x) or an argument file (@file)");
         }
         return value;
     }
@@ -35,7 +36,7 @@ public final class FastArgParser {
 
     public Optional<String> consume(String option, String variable) {
         String value = options.containsKey(option) ? options.remove(option) : environment.get(variable);
-        return value == null ? Optional.empty() : Optional.of(requireLiteral(value));
+        return value == null ? Optional.empty() : Optional.of(requireLiteral(option, value));
     }
 
     public boolean isFullyConsumed() {

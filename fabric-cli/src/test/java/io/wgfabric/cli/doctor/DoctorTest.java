@@ -84,8 +84,8 @@ class DoctorTest extends ClusterTestBase {
         List<String> failures = failures(diagnose("m1"));
 
         String skew = "clock this host's clock is (59|60) min behind 127.0.0.1:[0-9]+: sync both clocks with NTP.*";
-        String invalid = "manager the certificate of 127.0.0.1:[0-9]+ is expired or not"
-                + " yet valid according to the local clock: sync the clocks of this host and that manager with NTP";
+        String invalid = "manager the certificate of manager 127.0.0.1:[0-9]+ is expired or not"
+                + " yet valid according to this host's clock: sync the clocks of this host and that manager with NTP";
         for (String pattern : List.of(skew, invalid, "certificate this node's certificate is not valid before .*")) {
             assertTrue(failures.stream().anyMatch(line -> line.matches(pattern)), pattern + " not in " + failures);
         }

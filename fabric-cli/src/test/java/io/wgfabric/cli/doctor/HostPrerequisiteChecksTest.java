@@ -47,7 +47,7 @@ class HostPrerequisiteChecksTest {
         ProcessPrivileges user = ProcessPrivileges.parse("Uid:\t1000\t1000\t1000\t1000\nCapEff:\t0000000000000000\n");
 
         assertEquals(
-                "running as user 1000, not root: run this command and the node as root",
+                "running as user 1000, not root: run 'fabric' as root, e.g. with sudo",
                 assertFailed(HostPrerequisiteChecks.checkPrivileges(user, true)));
         assertSeverity(Severity.OK, HostPrerequisiteChecks.checkPrivileges(user, false));
         assertSeverity(Severity.OK, HostPrerequisiteChecks.checkPrivileges(ProcessPrivileges.parse(ROOT_STATUS), true));
@@ -192,7 +192,8 @@ class HostPrerequisiteChecksTest {
                 List.of(new DiagnosticResult(
                         "limits",
                         Severity.WARNING,
-                        "1100 nodes in the cluster; the kernel's neighbor (ARP) table is limited to 1024",
+                        "the kernel's neighbor (ARP) table holds up to 1024 entries;"
+                                + " this host may need one for each of the cluster's 1100 nodes",
                         "sysctl -w v4=2200")),
                 HostPrerequisiteChecks.checkNeighborLimits(1100, limits));
         assertSeverity(

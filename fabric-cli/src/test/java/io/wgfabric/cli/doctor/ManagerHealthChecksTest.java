@@ -127,7 +127,9 @@ class ManagerHealthChecksTest {
 
         assertEquals(1, findings.size());
         assertSeverity(Severity.WARNING, findings.get(0));
-        assertTrue(findings.get(0).summary().startsWith("m2 is lagging at revision 7 of 9: "));
+        assertTrue(findings.get(0)
+                .summary()
+                .startsWith("m2 is lagging: it has reached revision 7 of the cluster state, but the latest is 9: "));
     }
 
     @Test

@@ -46,8 +46,8 @@ class NodeConnectivityChecksTest {
                 List.of(
                         "ok web is online",
                         "ok db is online",
-                        "ok web to db is direct, last handshake 12 s ago",
-                        "warn db to web is relayed through m1: for a direct path, allow 51820/udp"
+                        "ok web has a direct tunnel to db, last handshake 12 s ago",
+                        "warn the tunnel from db to web is relayed through m1: for a direct path, allow 51820/udp"
                                 + " on db or 51820/udp on web through firewalls and NATs"),
                 diagnose(
                         member("web", "online", pair(DB, "direct", null, 12L)),
@@ -60,7 +60,7 @@ class NodeConnectivityChecksTest {
                 member("web", "online", pair(DB, "direct", null, null)),
                 member("db", "online", pair(new NodeId("n-0000000000003"), "direct", null, null)));
         assertEquals(
-                "FAILED the tunnel from web to db has no recent WireGuard handshake: allow 51820/udp on db through"
+                "FAILED web has had no recent WireGuard handshake with db: allow 51820/udp on db through"
                         + " firewalls, or set up a relay that both nodes can reach with 'fabric node hub'",
                 lines.get(2));
         assertEquals("warn db has not reported on its tunnel to web yet: retry in a minute", lines.get(3));

@@ -139,7 +139,7 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
 
         CompletableFuture<ManagerServer> starting =
                 startOnThread("start-m1", () -> ManagerServer.run(dataDirectory(1), settings(1, 1), environment));
-        String line = "waiting for a majority of the managers: m2 at "
+        String line = "waiting for a majority of the managers: trying to reach m2 at "
                 + new HostPort(settings(2, 1).advertise(), ports.replicationPort())
                 + "; start them, or pass their new addresses with 'fabric server run --manager HOST'";
         await().atMost(TIMEOUT).until(() -> progressMessages.contains(line));

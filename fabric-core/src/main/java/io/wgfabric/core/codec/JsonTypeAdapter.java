@@ -120,9 +120,9 @@ abstract class JsonTypeAdapter {
         return new RecordAdapter(type, components, adapters);
     }
 
-    private static void require(JsonParser in, boolean condition, String expected) {
+    private static void require(JsonParser in, boolean condition, String expectation) {
         if (!condition) {
-            throw new StreamReadException(in, "expected " + expected + ", but got " + in.currentToken());
+            throw new StreamReadException(in, expectation + ", but got " + in.currentToken());
         }
     }
 
@@ -130,7 +130,7 @@ abstract class JsonTypeAdapter {
         @Override
         Object read(JsonParser in) {
             boolean value = in.currentToken() == JsonToken.VALUE_TRUE;
-            require(in, value || in.currentToken() == JsonToken.VALUE_FALSE, "true or false");
+            require(in, value || in.currentToken() == JsonToken.VALUE_FALSE, "expected true or false");
             return value;
         }
 
@@ -149,7 +149,7 @@ abstract class JsonTypeAdapter {
 
         @Override
         Object read(JsonParser in) {
-            require(in, in.currentToken() == JsonToken.VALUE_NUMBER_INT, "an integer");
+            require(in, in.currentToken() == JsonToken.VALUE_NUMBER_INT, "expected an integer");
             if (isInt) {
                 return in.getIntValue();
             }
@@ -204,7 +204,7 @@ abstract class JsonTypeAdapter {
 
         @Override
         Object read(JsonParser in) {
-            require(in, in.currentToken() == JsonToken.VALUE_STRING, "a string");
+            require(in, in.currentToken() == JsonToken.VALUE_STRING, "expected a string");
             return create(in, () -> format.parse().apply(in.getString()));
         }
 
@@ -223,7 +223,7 @@ abstract class JsonTypeAdapter {
 
         @Override
         Object read(JsonParser in) {
-            require(in, in.currentToken() == JsonToken.VALUE_STRING, "a string");
+            require(in, in.currentToken() == JsonToken.VALUE_STRING, "expected a string");
             for (Object constant : constants) {
                 if (constant.toString().equals(in.getString())) {
                     return constant;
@@ -251,7 +251,7 @@ abstract class JsonTypeAdapter {
 
         @Override
         Object read(JsonParser in) {
-            require(in, in.currentToken() == JsonToken.START_ARRAY, "an array");
+            require(in, in.currentToken() == JsonToken.START_ARRAY, "expected an array");
             Collection<Object> values = isSortedSet ? new TreeSet<>() : new ArrayList<>();
             while (in.nextToken() != JsonToken.END_ARRAY) {
                 values.add(element.read(in));
@@ -301,7 +301,7 @@ abstract class JsonTypeAdapter {
 
         @Override
         Object read(JsonParser in) {
-            require(in, in.currentToken() == JsonToken.START_OBJECT, "an object");
+            require(in, in.currentToken() == JsonToken.START_OBJECT, "expected an object");
             @Nullable Object[] values = new @Nullable Object[components.length];
             boolean[] seen = new boolean[components.length];
             for (String name = in.nextName(); name != null; name = in.nextName()) {
@@ -319,10 +319,10 @@ abstract class JsonTypeAdapter {
                     values[index] = adapters[index].read(in);
                 }
             }
-            require(in, in.currentToken() == JsonToken.END_OBJECT, "a closing '}' for the JSON object");
+            require(in, in.currentToken() == JsonToken.END_OBJECT, "expected a closing '}' for the JSON object");
             for (int i = 0; i < components.length; i++) {
                 boolean optional = !components[i].getType().isPrimitive();
-                require(in, values[i] != null || optional, "'" + components[i].getName() + "'");
+                require(in, values[i] != null || optional, "expected '" + components[i].getName() + "'");
             }
             try {
                 return constructor.newInstance(values);

@@ -66,9 +66,7 @@ public final class NetmapVerifier {
             }
         } catch (MissedNetmapDeltaException e) {
             throw new CryptoException(
-                    "network configuration is invalid: it contains an incremental update that was made for"
-                            + " a different configuration",
-                    e);
+                    "cannot apply a network configuration update: it is based on a different configuration", e);
         }
         return verified;
     }
@@ -143,9 +141,9 @@ public final class NetmapVerifier {
                     + "trusted CAs); only a full netmap may do that");
         }
         if (delta.epoch() != current.epoch() || current.revision().isBefore(delta.previous())) {
-            throw new MissedNetmapDeltaException("this node missed a network configuration update: it has "
-                    + current.stateVersion() + ", but the update to " + delta.stateVersion()
-                    + " builds on revision " + delta.previous());
+            throw new MissedNetmapDeltaException("this node missed a network configuration update: the node is at "
+                    + current.stateVersion() + ", but the update that it received requires revision " + delta.previous()
+                    + " of epoch " + delta.epoch());
         }
         NetmapWithDigest next = base.digested().apply(delta);
         if (!next.digest().equals(delta.digest())) {
@@ -194,8 +192,8 @@ public final class NetmapVerifier {
             }
             if (!chainsTo(chain, trustBundleAfter(netmap, trusted))) {
                 throw new CryptoException(
-                        "network configuration is invalid: it removes trust in the CA that issued its own signing"
-                                + " certificate");
+                        "network configuration is invalid: its list of trusted CAs omits the CA that certified"
+                                + " its signer");
             }
             return new VerifiedNetmap(NetmapWithDigest.of(netmap), chain, generation);
         } catch (CryptoException e) {

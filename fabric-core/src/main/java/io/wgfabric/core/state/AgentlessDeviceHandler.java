@@ -85,7 +85,10 @@ public final class AgentlessDeviceHandler {
 
     private static @Nullable TemplatedMessage validate(StateTransaction tx, InternalCommand.SetGateways command) {
         if (command.nodes().size() > ClusterLimits.MAX_GATEWAYS) {
-            return TemplatedMessage.of("a cluster can have at most %s gateways", ClusterLimits.MAX_GATEWAYS);
+            return TemplatedMessage.of(
+                    "a cluster can have at most %s gateways (nodes that agentless devices, such as"
+                            + " phones, connect to)",
+                    ClusterLimits.MAX_GATEWAYS);
         }
         GatewaySettings current = gatewaySettings(tx);
         if (current == null || !current.key().equals(command.shared().key())) {
@@ -93,12 +96,14 @@ public final class AgentlessDeviceHandler {
             // key.
             if (command.secret() == null || (current != null && tx.actor.kind() == Actor.Kind.SYSTEM)) {
                 return TemplatedMessage.of(
-                        "another request changed the WireGuard key of the gateway nodes; retry this request");
+                        "another request changed the WireGuard server key that agentless devices connect to;"
+                                + " retry this request");
             }
             if (!command.devices().isEmpty() && countDevices(tx) > 0) {
-                return TemplatedMessage.of("cannot import this WireGuard server: its key would replace the gateway"
-                        + " key that existing devices (WireGuard clients) use; remove those devices"
-                        + " first, or add each new client with 'fabric device add'");
+                return TemplatedMessage.of(
+                        "cannot import this WireGuard server: the cluster's existing WireGuard clients use a"
+                                + " different server key and would be disconnected; remove them first, or skip the"
+                                + " import and use 'fabric device add'");
             }
         }
         int port = command.shared().port();
@@ -106,15 +111,14 @@ public final class AgentlessDeviceHandler {
             Node node = tx.nodes().get(id);
             if (node == null || !node.isHub()) {
                 return TemplatedMessage.of(
-                        "a gateway for WireGuard clients must also be a hub (a node that"
+                        "agentless devices, such as phones, can connect only through a hub (a node that"
                                 + " relays traffic); run 'fabric node hub %s' first",
                         node == null ? id : node.name());
             }
             if (node.endpoints().mainPort() == port || node.endpoints().sparePort() == port) {
                 return TemplatedMessage.of(
-                        "node %s cannot be a gateway for WireGuard clients on port %s, which it uses for tunnels"
-                                + " to other nodes; choose another gateway port,"
-                                + " or a node with a different --wireguard-port",
+                        "node %s already uses port %s for tunnels to other nodes; choose a different port for"
+                                + " agentless devices, or change the node's --wireguard-port",
                         node.name(), port);
             }
         }
@@ -141,7 +145,7 @@ public final class AgentlessDeviceHandler {
             return rejected(
                     name,
                     Reason.INVALID,
-                    "an encrypted gateway key or pre-shared key must be 1 to %s bytes long",
+                    "a WireGuard private key or pre-shared key must be 1 to %s bytes long after" + " encryption",
                     MAX_SEALED_BYTES);
         }
         tx.secrets = tx.secrets.plus(name, secret);
@@ -226,8 +230,8 @@ public final class AgentlessDeviceHandler {
         boolean usesDefaults = device.routes().isEmpty() && device.addresses().isEmpty();
         if (tx.actor.kind() == Actor.Kind.TOKEN
                 && !(usesDefaults && token != null && token.text().equals(tx.actor.id()))) {
-            String message = "a join token does not allow choosing routes or addresses for a device"
-                    + " (WireGuard client); omit them, or ask an operator to add the device";
+            String message = "only an operator can choose the routes or addresses of a WireGuard client; omit them"
+                    + " when you add the client with a join token";
             return rejected(device.id(), Reason.NOT_ALLOWED, message);
         }
         return token == null ? null : TokenHandler.validate(tx, token, Role.DEVICE);
@@ -241,12 +245,12 @@ public final class AgentlessDeviceHandler {
             return rejected(device.id(), Reason.INVALID, message);
         }
         if (settings.key().equals(device.key())) {
-            String message = "this public key is already used by the gateway nodes; specify the"
-                    + " public key of the WireGuard client that you are adding";
+            String message = "this is the public key of the cluster's WireGuard server; specify the public key of"
+                    + " the client that you are adding";
             return rejected(device.id(), Reason.KEY_TAKEN, message);
         }
         if (countDevices(tx) >= ClusterLimits.MAX_DEVICES) {
-            String template = "the cluster has reached its limit of %s devices";
+            String template = "the cluster has reached its limit of %s agentless devices (plain WireGuard clients)";
             return rejected(device.id(), Reason.LIMIT_REACHED, template, ClusterLimits.MAX_DEVICES);
         }
         Duration ttl = device.ttl();
@@ -295,7 +299,8 @@ public final class AgentlessDeviceHandler {
             return rejected(
                     command.gateway(),
                     Reason.NODE_WRONG_STATE,
-                    "cannot move agentless devices to this node: it is not an active gateway");
+                    "cannot route agentless devices (plain WireGuard clients) through this node: it is"
+                            + " not active, or is not configured to accept their connections");
         }
         for (NodeId id : command.devices()) {
             Node device = tx.nodes().get(id);

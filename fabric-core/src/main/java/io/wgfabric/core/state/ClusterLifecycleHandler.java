@@ -62,7 +62,11 @@ final class ClusterLifecycleHandler {
         for (Node node : tx.nodes().values()) {
             if (node.isManager() && !node.id().equals(command.survivor())) {
                 tx.removeNode(
-                        node, tx.render(TemplatedMessage.of("removed by cluster recovery: %s", command.reason())));
+                        node,
+                        tx.render(TemplatedMessage.of(
+                                "this manager was removed when the cluster was recovered from another manager;"
+                                        + " reason: %s",
+                                command.reason())));
                 removedManagers.add(node.name() + " (" + node.id() + ")");
             }
         }

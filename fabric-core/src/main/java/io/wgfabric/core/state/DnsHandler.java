@@ -65,7 +65,8 @@ final class DnsHandler {
         DnsSettings.Upstream upstream = command.upstream();
         DnsSettings dns = cluster.dns().withUpstream(upstream);
         if (dns.upstreams().size() > ClusterLimits.MAX_DNS_UPSTREAMS) {
-            String template = "the cluster has reached its limit of %s private domains; see 'fabric dns list'";
+            String template = "the cluster has reached its limit of %s private domains (domains with their own DNS"
+                    + " servers); see 'fabric dns list'";
             return rejected(SUBJECT, Reason.LIMIT_REACHED, template, ClusterLimits.MAX_DNS_UPSTREAMS);
         }
         tx.cluster = cluster.withDns(dns);

@@ -49,8 +49,8 @@ final class FeatureLevelUpgradeHandler {
         if (cluster == null || services == null || services.maxFeatureLevel() >= cluster.level()) {
             return null;
         }
-        String template = "the cluster is at feature level %s, but this manager supports only up to level %s;"
-                + " install a newer version";
+        String template = "the cluster is at feature level (cluster protocol version) %s, but this manager"
+                + " supports only up to level %s; install a newer version";
         return rejected(subject, Reason.LEVEL_TOO_LOW, template, cluster.level(), services.maxFeatureLevel());
     }
 

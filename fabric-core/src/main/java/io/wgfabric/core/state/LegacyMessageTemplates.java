@@ -20,10 +20,10 @@ final class LegacyMessageTemplates {
      */
     private static final String TABLE = """
             %s is already routed through node %s <= %s is routed through node %s already
-            %s is an address pool of the cluster, not a subnet route; to let %s relay traffic for other nodes, run \
-            'fabric node hub %s' \
-                <= %s is the fabric itself; to have %s forward there for others: fabric node hub %s
             %s is not a routable subnet <= %s is not routed between hosts
+            %s is the cluster's own address pool and cannot be approved as a subnet route; if you want %s to relay \
+            traffic between cluster nodes, run 'fabric node hub %s' \
+                <= %s is the fabric itself; to have %s forward there for others: fabric node hub %s
             %s overlaps the approved subnet route %s <= %s overlaps with %s, which is routed through a node
             'internet' cannot be the source of a rule, because the overlay network accepts no connections from the \
             internet \
@@ -33,16 +33,13 @@ final class LegacyMessageTemplates {
             , rotation finished <= , rotation over
             ; nodes released from quarantine too early: %s <= ; quarantines that had ended too early: %s
             DNS record %s not found; see 'fabric dns list' <= no record is named %s; see 'fabric dns list'
-            a cluster can have at most %s gateways <= a cluster has at most %s gateways
+            a WireGuard private key or pre-shared key must be 1 to %s bytes long after encryption \
+                <= a sealed key has 1 to %s bytes
+            a cluster can have at most %s gateways (nodes that agentless devices, such as phones, connect to) \
+                <= a cluster has at most %s gateways
             a device's lifetime must be between 1 second and %s days <= a device expires after 1 second to %s days
-            a gateway for WireGuard clients must also be a hub (a node that relays traffic); run 'fabric node hub %s' \
-            first \
-                <= a gateway has to be a hub: fabric node hub %s
             a grace period applies only to ephemeral nodes and must be between %s seconds and %s days \
                 <= a grace time is for ephemeral nodes, between %s seconds and %s days
-            a join token does not allow choosing routes or addresses for a device (WireGuard client); omit them, or \
-            ask an operator to add the device \
-                <= a token admits a device alone; networks and addresses are an operator's choice
             a join token is required; create one with 'fabric token create' \
                 <= a node joins with a token: fabric token create
             a manager must specify its API and Raft addresses, and other nodes must omit them \
@@ -51,9 +48,6 @@ final class LegacyMessageTemplates {
             use a single-use token with a short TTL instead \
                 <= a manager has the cluster's secrets once it has joined, so there is no waiting for approval; give \
             its token one use and a short life instead
-            a new CA key must come with a cross-signed certificate and a certificate for the netmap signing key; other \
-            new keys must omit both \
-                <= an authority, and nothing else, comes with two certificates more
             a node can advertise at most %s routes <= a node forwards to at most %s networks
             a policy can have at most %s rules and %s tests; use groups and tags to combine them \
                 <= a policy has at most %s rules and %s tests; say more with each, by groups and tags
@@ -76,8 +70,6 @@ final class LegacyMessageTemplates {
                 <= address %s lies in no pool of this cluster; see 'fabric ipam list' for the pools
             address %s is reserved for node %s; release it first with 'fabric ipam release %s' \
                 <= address %s is reserved for node %s; drop that first with 'fabric ipam release %s'
-            address %s is reserved for the next node named %s; release it first with 'fabric ipam release %s' \
-                <= address %s is reserved for the next node named %s; drop that first with 'fabric ipam release %s'
             address %s is reserved for token %s until %s; choose another \
                 <= address %s is kept for token %s until %s; choose another
             address %s is reserved for token %s; revoke the token first \
@@ -93,33 +85,29 @@ final class LegacyMessageTemplates {
             large groups \
                 <= with its groups put in, this policy names %s nodes, tags and networks; %s is the limit: use tags \
             for large groups
+            agentless devices, such as phones, can connect only through a hub (a node that relays traffic); run \
+            'fabric node hub %s' first \
+                <= a gateway has to be a hub: fabric node hub %s
             already disabled <= off already
             already enabled <= on already
             already named %s <= its name was %s already
             an agentless device (a plain WireGuard client) cannot be an exit node; choose a node that runs the agent \
                 <= an exit node needs an agent
-            an encrypted gateway key or pre-shared key must be 1 to %s bytes long <= a sealed key has 1 to %s bytes
             an operator name must be 1 to %s printable characters without spaces \
                 <= an operator's name is 1 to %s printable characters without spaces
-            another request changed the WireGuard key of the gateway nodes; retry this request \
+            another request changed the WireGuard server key that agentless devices connect to; retry this request \
                 <= the gateways have another key by now; ask again
             another request changed the pre-shared keys (now at version %s); retry this request \
                 <= the pre-shared keys are of generation %s by now; ask again
-            another request rotated the sealing key (now at version %s), which encrypts the cluster's secrets; retry \
-            this request \
-                <= the sealing key is of generation %s by now; ask again
-            cannot end the quarantine of node %s: it has not expired yet, or is no longer set to expire at %s \
+            cannot automatically release node %s from quarantine: the release time %s has not been reached or no \
+            longer applies \
                 <= node %s is in no quarantine that was to end by %s
             cannot fail over subnet %s to this node: it is not an approved standby router for that subnet \
                 <= this node does not stand by for %s
-            cannot import this WireGuard server: its key would replace the gateway key that existing devices \
-            (WireGuard clients) use; remove those devices first, or add each new client with 'fabric device add' \
+            cannot import this WireGuard server: the cluster's existing WireGuard clients use a different server key \
+            and would be disconnected; remove them first, or skip the import and use 'fabric device add' \
                 <= the devices of this cluster know the gateways by another key than these do; remove them first, or \
             add these with 'fabric device add'
-            cannot move agentless devices to this node: it is not an active gateway <= this node is no gateway now
-            cannot publish, activate or retire this version of the signing key now (active version %s, oldest %s, \
-            newest %s); see 'fabric key list' \
-                <= key %s is used, %s is the oldest and %s the newest; see 'fabric key list'
             cannot raise the cluster's feature level: it is already at or above the requested level \
                 <= a cluster's level only grows; it has this one already
             cannot recover the cluster: its epoch (recovery counter) is %s and must increase by exactly 1, but the \
@@ -130,17 +118,23 @@ final class LegacyMessageTemplates {
             cannot release address %s: it is the gateway address in the configuration files of agentless WireGuard \
             clients \
                 <= address %s is that of the gateways, and stands in the files of devices
+            cannot rename the node: address %s is reserved for a future node named %s; release it first with 'fabric \
+            ipam release %s' \
+                <= address %s is reserved for the next node named %s; drop that first with 'fabric ipam release %s'
             cannot rotate the key of %s: it is an agentless device with a fixed configuration file; to replace the \
             key, remove the device and add it again \
                 <= the key of device %s is in its file; for a new one remove the device and add it again
+            cannot rotate the sealing key: manager %s has not registered the public key that it needs to receive the \
+            new key; upgrade that manager, and it will register one \
+                <= manager %s has told no key for it yet; it does once it runs this version
             cannot rotate the sealing key: the request must contain a re-encrypted copy of every current cluster \
             secret, and no other secrets \
                 <= a rotation seals every secret of the cluster again, and no other
-            cannot send the new sealing key to manager %s, which has published no public key to encrypt it with; \
-            upgrade that manager to this version \
-                <= manager %s has told no key for it yet; it does once it runs this version
-            cannot switch to the mesh topology, because nodes of different tenants would see each other; remove the \
-            tenants' rules from the access policy first \
+            cannot route agentless devices (plain WireGuard clients) through this node: it is not active, or is not \
+            configured to accept their connections \
+                <= this node is no gateway now
+            cannot switch to the mesh topology: it lets all nodes see each other, but the access policy defines \
+            tenants (isolated groups of nodes); remove the policy's 'tenant:' rules first \
                 <= in a mesh the tenants would see each other; take their rules out of the access policy first
             cluster %s is already initialized; start it with 'fabric server run' \
                 <= this log already holds cluster %s; start it with 'fabric server run'
@@ -159,8 +153,8 @@ final class LegacyMessageTemplates {
             new key for interface %s: %s <= new key on plane %s: %s
             no node named %s exists; see 'fabric node list' <= no node is named %s; see 'fabric node list'
             no policy: all traffic is allowed <= none: all is open
-            node %s cannot be a gateway for WireGuard clients on port %s, which it uses for tunnels to other nodes; \
-            choose another gateway port, or a node with a different --wireguard-port \
+            node %s already uses port %s for tunnels to other nodes; choose a different port for agentless devices, or \
+            change the node's --wireguard-port \
                 <= %s uses port %s for the mesh; take a gateway that has another --wireguard-port, or give devices \
             another port
             node %s cannot be a hub because it advertises no endpoint \
@@ -193,8 +187,14 @@ final class LegacyMessageTemplates {
                 <= node %s is the last hub of a cluster that needs one; make another one first
             node %s not found; see 'fabric node list' <= no node %s; see 'fabric node list'
             on demand <= when asked for
+            only a new CA key may include certificates, and it needs two: a cross-signed CA certificate and a \
+            certificate for the netmap signing key \
+                <= an authority, and nothing else, comes with two certificates more
             only an admin can admit managers, because managers hold the cluster's keys \
                 <= only an admin lets managers in, since they have the keys of the cluster
+            only an operator can choose the routes or addresses of a WireGuard client; omit them when you add the \
+            client with a join token \
+                <= a token admits a device alone; networks and addresses are an operator's choice
             operator %s already exists; choose another name, or revoke that operator first \
                 <= there is an operator %s; choose another name, or revoke that one first
             operator %s not found; see 'fabric operator list' <= no operator %s; see 'fabric operator list'
@@ -205,7 +205,6 @@ final class LegacyMessageTemplates {
             published <= known
             quarantine expired <= its quarantine was over
             rejected %s times: %s <= refused %s times: %s
-            removed by cluster recovery: %s <= the cluster was recovered without it: %s
             renewed <= let in again
             retired the old key and revoked %s join tokens that depend on it <= retired, with %s tokens that rely on it
             rotation started <= rotation began
@@ -225,19 +224,22 @@ final class LegacyMessageTemplates {
                 <= this cluster has no gateway; name one: fabric device gateways NODE
             the cluster has reached its limit of %s DNS records <= the cluster has %s records, its limit
             the cluster has reached its limit of %s address pools <= the cluster has %s address pools, its limit
-            the cluster has reached its limit of %s devices <= the cluster has %s devices, its limit
+            the cluster has reached its limit of %s agentless devices (plain WireGuard clients) \
+                <= the cluster has %s devices, its limit
             the cluster has reached its limit of %s managers; remove one first \
                 <= the cluster has %s managers, its limit; remove one first
             the cluster has reached its limit of %s nodes <= the cluster has %s nodes, its limit
             the cluster has reached its limit of %s operators; revoke one first \
                 <= the cluster has %s operators, its limit; revoke one first
-            the cluster has reached its limit of %s private domains; see 'fabric dns list' \
+            the cluster has reached its limit of %s private domains (domains with their own DNS servers); see 'fabric \
+            dns list' \
                 <= the cluster has %s private domains, its limit; see 'fabric dns list'
             the cluster has reached its limit of %s reserved addresses \
                 <= the cluster has %s reserved addresses, its limit
             the cluster has reached its limit of %s tokens; revoke unused tokens first \
                 <= the cluster has %s tokens that can still admit nodes; revoke some first
-            the cluster is at feature level %s, but this manager supports only up to level %s; install a newer version \
+            the cluster is at feature level (cluster protocol version) %s, but this manager supports only up to level \
+            %s; install a newer version \
                 <= the cluster is at level %s, and this manager's software knows no level above %s; install a newer \
             version
             the cluster is handling too many requests; retry in a minute \
@@ -249,6 +251,9 @@ final class LegacyMessageTemplates {
                 <= node %s is in phase %s, not in %s
             the key that encrypts the cluster's secrets was just rotated; retry the request \
                 <= the sealing key was rotated in the meantime; ask again
+            the key that encrypts the cluster's secrets was rotated to version %s by another request; retry this \
+            request \
+                <= the sealing key is of generation %s by now; ask again
             the list of routes contains a duplicate <= a network is named twice
             the name %s has the format of a node ID; choose another \
                 <= the name %s reads like a node's id; choose another
@@ -273,14 +278,16 @@ final class LegacyMessageTemplates {
                 <= this WireGuard key belongs to node %s; every node makes keys of its own
             this WireGuard key is already in use; each interface needs its own key \
                 <= this WireGuard key is in use; every plane gets a key of its own
+            this is the public key of the cluster's WireGuard server; specify the public key of the client that you \
+            are adding \
+                <= this is the key of the gateways; give that of the device
             this manager has not yet compared its clock with a majority of managers; retry shortly \
                 <= this manager has not compared its clock with those of a majority yet; ask again in a moment
+            this manager was removed when the cluster was recovered from another manager; reason: %s \
+                <= the cluster was recovered without it: %s
             this node is already a member of the cluster <= this node is a member already
             this operator ID already exists; generate a new credential \
                 <= this operator id exists; make another credential
-            this public key is already used by the gateway nodes; specify the public key of the WireGuard client that \
-            you are adding \
-                <= this is the key of the gateways; give that of the device
             this request ID was already used for a different request; use a new ID \
                 <= this request id was used for another request; use a new one for a new request
             this request requires feature level (cluster protocol version) %s, but the cluster is at %s; upgrade the \
@@ -290,6 +297,9 @@ final class LegacyMessageTemplates {
             shortly, once the leader has raised the level \
                 <= this needs cluster level %s, and the cluster is at level %s; the leader raises it in a moment, ask \
             again
+            this step of the signing key rotation is already done or out of order (active key version %s, oldest %s, \
+            newest %s); see 'fabric key list' \
+                <= key %s is used, %s is the oldest and %s the newest; see 'fabric key list'
             this token ID already exists; create a new token <= this token id exists; ask for a new one
             token %s has reached its usage limit of %s%s <= token %s has no uses left of %s%s
             token %s is for role %s, not %s%s <= token %s admits a node of role %s, not %s%s

@@ -105,8 +105,8 @@ final class NodeCommandHandler {
         for (boolean v4 : new boolean[] {true, false}) {
             Address reservedAddress = tx.addresses.reservedFor(name, v4);
             if (reservedAddress != null) {
-                String template = "address %s is reserved for the next node named %s;"
-                        + " release it first with 'fabric ipam release %s'";
+                String template = "cannot rename the node: address %s is reserved for a future node named %s; release"
+                        + " it first with 'fabric ipam release %s'";
                 return rejected(node.id(), Reason.ADDRESS_TAKEN, template, reservedAddress, name, reservedAddress);
             }
         }

@@ -123,8 +123,8 @@ final class NodeQuarantineHandler {
         if (!node.isQuarantined()
                 || !command.until().equals(node.status().until())
                 || tx.time.isBefore(command.until())) {
-            String template = "cannot end the quarantine of node %s: it has not expired"
-                    + " yet, or is no longer set to expire at %s";
+            String template = "cannot automatically release node %s from quarantine: the release time %s has not"
+                    + " been reached or no longer applies";
             return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name(), command.until());
         }
         activate(tx, node, tx.render(EXPIRED_CAUSE));

@@ -28,8 +28,8 @@ final class SealingKeyHandler {
         String subject = "generation " + command.generation();
         int nextGeneration = tx.sealing.generation() + 1;
         if (command.generation() != nextGeneration) {
-            String template = "another request rotated the sealing key (now at version %s), which"
-                    + " encrypts the cluster's secrets; retry this request";
+            String template = "the key that encrypts the cluster's secrets was rotated to version %s by another"
+                    + " request; retry this request";
             return rejected(subject, Reason.SEALING_OUTDATED, template, tx.sealing.generation());
         }
         if (!command.secrets().keySet().equals(tx.secrets.keySet())
@@ -47,8 +47,8 @@ final class SealingKeyHandler {
         }
         for (Node manager : managers.values()) {
             if (manager.services() == null || manager.services().key() == null) {
-                String template = "cannot send the new sealing key to manager %s, which has published no public"
-                        + " key to encrypt it with; upgrade that manager to this version";
+                String template = "cannot rotate the sealing key: manager %s has not registered the public key that it"
+                        + " needs to receive the new key; upgrade that manager, and it will register one";
                 return rejected(subject, Reason.SEALING_OUTDATED, template, manager.name());
             }
         }

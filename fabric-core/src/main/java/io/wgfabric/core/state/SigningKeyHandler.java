@@ -89,8 +89,8 @@ public final class SigningKeyHandler {
         if (isCa
                 ? !hasValidLength(cross) || !hasValidLength(signer)
                 : cross != null || signer != null || command.signerOf() != 0) {
-            String message = "a new CA key must come with a cross-signed certificate and a certificate"
-                    + " for the netmap signing key; other new keys must omit both";
+            String message = "only a new CA key may include certificates, and it needs two: a cross-signed CA"
+                    + " certificate and a certificate for the netmap signing key";
             return rejected(subject, Reason.INVALID, message);
         }
         int signerGeneration = generationsOf(tx, SigningKeyType.CONFIG).used();
@@ -186,8 +186,8 @@ public final class SigningKeyHandler {
         return rejected(
                 subject,
                 Reason.SIGNING_KEY_OUTDATED,
-                "cannot publish, activate or retire this version of the signing key now "
-                        + "(active version %s, oldest %s, newest %s); see 'fabric key list'",
+                "this step of the signing key rotation is already done or out of order (active key"
+                        + " version %s, oldest %s, newest %s); see 'fabric key list'",
                 generations.used(),
                 generations.oldest(),
                 generations.newest());

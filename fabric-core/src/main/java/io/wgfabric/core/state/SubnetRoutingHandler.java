@@ -50,8 +50,9 @@ final class SubnetRoutingHandler {
         if (!hubTopology
                 && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.TENANTS)
                 && TenantHandler.hasAnyTenant(cluster)) {
-            String message = "cannot switch to the mesh topology, because nodes of different tenants would see"
-                    + " each other; remove the tenants' rules from the access policy first";
+            String message = "cannot switch to the mesh topology: it lets all nodes see each other, but the access"
+                    + " policy defines tenants (isolated groups of nodes); remove the policy's 'tenant:'"
+                    + " rules first";
             return rejected("mesh", Reason.INVALID, message);
         }
         tx.cluster = cluster.withMeshSettings(command.policy());
@@ -203,8 +204,8 @@ final class SubnetRoutingHandler {
         for (Prefix network : command.networks()) {
             if (FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
                     && pools(tx).contains(network)) {
-                String template = "%s is an address pool of the cluster, not a subnet route;"
-                        + " to let %s relay traffic for other nodes, run 'fabric node hub %s'";
+                String template = "%s is the cluster's own address pool and cannot be approved as a subnet route; if"
+                        + " you want %s to relay traffic between cluster nodes, run 'fabric node hub %s'";
                 return rejected(node.id(), Reason.INVALID, template, network, node.name(), node.name());
             }
             if (!node.routing().offered().contains(network)) {

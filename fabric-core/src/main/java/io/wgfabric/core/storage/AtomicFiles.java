@@ -87,13 +87,17 @@ public final class AtomicFiles {
 
     /** Wraps the exception with a one-line message that names the file and suggests a fix. */
     private static IOException withHint(Path path, IOException e) {
-        String alternative = ", or use --data to choose another directory";
         if (e instanceof AccessDeniedException) {
-            return new IOException("cannot write " + path + ": permission denied; run as its owner" + alternative, e);
+            return new IOException(
+                    "cannot write " + path + ": permission denied; run this command as the user who"
+                            + " owns the data directory, or choose another directory with --data",
+                    e);
         }
         String detail = e instanceof FileSystemException fs ? fs.getReason() : e.getMessage();
         String reason = detail == null ? e.getClass().getSimpleName() : detail;
         String hint = reason.contains("No space") || reason.contains("quota") ? "free up disk space" : "fix the error";
-        return new IOException("cannot write " + path + ": " + reason + "; " + hint + alternative, e);
+        return new IOException(
+                "cannot write " + path + ": " + reason + "; " + hint + ", or use --data to choose another directory",
+                e);
     }
 }

@@ -68,9 +68,8 @@ public final class IdentityStore {
             boolean manager = Files.exists(path.resolve("settings.json"));
             throw new IOException(
                     manager
-                            ? path + " is a manager's data directory, not a peer's;"
-                                    + " use the 'fabric node' commands to administer a manager (its agent data is in "
-                                    + path.resolve("node") + ")"
+                            ? path + " is a manager's data directory, but this command needs a peer's;"
+                                    + " use the 'fabric node' commands to administer a manager"
                             : "no joined node found in " + path
                                     + "; join a cluster first, or specify the data directory with --data");
         }

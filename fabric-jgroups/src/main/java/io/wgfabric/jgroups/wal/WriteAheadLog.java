@@ -38,7 +38,8 @@ public final class WriteAheadLog implements Closeable {
         boolean hasData = !DurableFiles.list(disk, SegmentedLog.SUFFIX).isEmpty()
                 || !DurableFiles.list(disk, SnapshotStore.SUFFIX).isEmpty();
         if (hasData && !disk.exists(HARD_STATE_FILE)) {
-            throw new CorruptDataException(disk + ": the log exists but the term and vote file is missing");
+            throw new CorruptDataException(disk + ": the Raft log exists, but the file '" + HARD_STATE_FILE
+                    + "', which stores the current term and vote, is missing");
         }
         this.hardState = HardStateFile.open(disk, HARD_STATE_FILE, owner);
         this.snapshots = new SnapshotStore(disk);

@@ -86,8 +86,7 @@ final class AgentlessDeviceResource {
                     .orElseThrow(() -> new ProblemDetailsException(
                             403,
                             CommandRejection.Reason.NOT_ALLOWED,
-                            "cannot fetch the keys for serving agentless WireGuard clients:"
-                                    + " this node is not configured as their gateway"));
+                            "cannot fetch the gateway keys: this node is not a gateway for WireGuard clients"));
             exchange.sendJson(200, keys);
         } catch (CryptoException e) {
             throw NodeResource.secretsUnavailable();

@@ -34,6 +34,6 @@ final class CertificateResource {
         if (caller instanceof ApiCallerIdentity.ExpiredNode expired) {
             return expired.node();
         }
-        throw new IllegalStateException("only cluster members can renew a certificate");
+        throw new IllegalStateException("cannot renew the certificate: the caller is not authenticated as a node");
     }
 }

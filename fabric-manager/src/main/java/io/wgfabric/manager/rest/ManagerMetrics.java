@@ -14,6 +14,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.core.log.RaftMemberStatus;
+import io.wgfabric.core.presence.NetmapDriftDetector;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.time.Duration;
 import java.time.Instant;
@@ -76,11 +77,12 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.fabric().log().rejectedMessageCount());
         gauge(
                 "fabric.audit.rejections.pending",
-                "Number of summaries of rejected requests waiting to be written to the audit log",
+                "Number of audit log entries about rejected requests that are not yet written",
                 c -> c.refusals().pendingCount());
         counter(
                 "fabric.netmap.drifts",
-                "Number of times a node's netmap stayed out of date for too long",
+                "Number of times a node's network configuration was out of date for over "
+                        + NetmapDriftDetector.GRACE_PERIOD.toSeconds() + " seconds",
                 c -> c.drift().count());
         counter(
                 "fabric.netmap.rejections",
@@ -96,7 +98,7 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.fabric().clock().skew().map(StatusResource::toSeconds).orElse(0.0));
         gauge(
                 "fabric.state.time.skew.seconds",
-                "Seconds by which the latest time recorded in the cluster state is in the future; normally 0",
+                "How far the newest timestamp in the cluster state is ahead of the managers' clocks, in seconds",
                 c -> {
                     Instant clusterTime = c.fabric().clock().clusterTime().orElse(null);
                     return StatusResource.toSeconds(

@@ -358,7 +358,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
 
     private @Nullable String checkAvailability() {
         if (context.fabric().haltCause() != null) {
-            return "this manager has halted; try another manager";
+            return "this manager stopped applying cluster updates after a fatal error; try another manager";
         }
         long now = System.nanoTime();
         if (context.fabric().log().status().leader() != null) {

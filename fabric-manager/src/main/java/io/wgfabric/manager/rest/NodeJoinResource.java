@@ -59,8 +59,8 @@ final class NodeJoinResource {
                 || request.keys() == null
                 || request.endpoints() == null
                 || request.certificateRequest() == null) {
-            throw invalid(
-                    "join request must have the fields request, token, role, keys, endpoints and certificateRequest");
+            throw invalid("join request is missing a required field; it needs 'request', 'token', 'role', 'keys',"
+                    + " 'endpoints' and 'certificateRequest'");
         }
         return request;
     }

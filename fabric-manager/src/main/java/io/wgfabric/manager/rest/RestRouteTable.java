@@ -142,8 +142,8 @@ final class RestRouteTable {
                         .query(
                                 "rest",
                                 boolean.class,
-                                "Set to true to ask for less frequent heartbeats. The manager then uses the"
-                                        + " node's open netmap stream to check that the node is online.")
+                                "Set to true to request a longer heartbeat interval. Between heartbeats, the node's open"
+                                        + " connection for configuration updates shows that it is still online.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),
@@ -177,7 +177,7 @@ final class RestRouteTable {
                         // Read-only.
                         .withoutIdempotencyKey(),
                 route(POST, "/v1/nodes/{id}/certificate", certificates::renew, RENEWING)
-                        .withSummary("Renews a node's certificate for the same key.")
+                        .withSummary("Renews a node's certificate. The node keeps its existing key pair.")
                         .accepts(CertificateRequest.class)
                         .returns(CertificateResponse.class)
                         // A retry issues another certificate with its own serial number, and either one works.
@@ -200,7 +200,7 @@ final class RestRouteTable {
                         .withSummary("Approves a pending node.")
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/renew", nodes::renew, OPERATOR, MANAGER)
-                        .withSummary("Readmits a node whose certificate expired too long ago to renew automatically.")
+                        .withSummary("Allows a node to renew its long-expired certificate so that it can reconnect.")
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/name", nodes::rename, OPERATOR, MANAGER)
                         .withSummary("Renames a node.")
@@ -229,8 +229,8 @@ final class RestRouteTable {
                         .accepts(ApiRequests.SetRoutesRequest.class)
                         .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
-                        .withSummary("Returns the keys of the WireGuard interface on which a"
-                                + " gateway accepts devices (nodes without an agent).")
+                        .withSummary(
+                                "Returns the keys that a gateway node needs to accept WireGuard clients such as phones.")
                         .returns(AgentlessDeviceMessages.GatewayKeys.class),
                 route(POST, "/v1/devices", devices::add, OPERATOR, MANAGER)
                         .withSummary(
@@ -317,8 +317,8 @@ final class RestRouteTable {
                         .accepts(ApiRequests.SetDomainRequest.class)
                         .returns(ApiResponses.DnsResponse.class),
                 route(PUT, "/v1/dns/upstreams", dns::setUpstream, ADMIN)
-                        .withSummary(
-                                "Sets the upstream DNS servers for a private domain. An empty list removes the rule.")
+                        .withSummary("Sets the DNS servers that resolve a private domain."
+                                + " An empty server list stops forwarding queries to them.")
                         .accepts(DnsSettings.Upstream.class)
                         .returns(ApiResponses.DnsResponse.class),
                 route(POST, "/v1/tokens", tokens::create, OPERATOR, MANAGER)
@@ -340,12 +340,12 @@ final class RestRouteTable {
                                 + " secrets) and re-encrypts the secrets with it.")
                         .returns(ApiResponses.SealingKeyRotationResponse.class),
                 route(POST, "/v1/time", status::setTime, ADMIN)
-                        .withSummary(
-                                "Resets the cluster's recorded time after a faulty clock has moved it into the future.")
+                        .withSummary("Resets the timestamp of the cluster state to the current time."
+                                + " Use this if a wrong system clock has moved it into the future.")
                         .returns(ApiResponses.SetTimeResponse.class),
                 route(POST, "/v1/operators", operators::create, ADMIN, MANAGER)
-                        .withSummary("Creates an operator (an API credential). The caller "
-                                + "generates the secret and sends only its hash.")
+                        .withSummary("Creates an API credential for a person or program."
+                                + " The caller generates the secret and sends only its hash.")
                         .accepts(ApiRequests.CreateOperatorRequest.class)
                         .returns(201, CreateOperatorResponse.class),
                 route(GET, "/v1/operators", operators::list, VIEWER, MANAGER)
@@ -390,8 +390,7 @@ final class RestRouteTable {
                         .accepts(ApiRequests.ReserveAddressRequest.class)
                         .returns(201, AddressAllocationInfo.class),
                 route(DELETE, "/v1/ipam/addresses/{address}", addresses::release, OPERATOR, MANAGER)
-                        .withSummary("Removes the reservation of an address. If the address is not reserved,"
-                                + " ends its cool-down (the delay before a released address is reused).")
+                        .withSummary("Makes a reserved or recently released IP address available for allocation.")
                         .returns(AddressAllocationInfo.class),
                 route(GET, "/v1/sign-in", sessions::signInOptions, ANYONE)
                         .withSummary("Returns the caller's session, if any, and the available identity provider.")

@@ -314,9 +314,9 @@ final class StatusResource {
         Duration skew = stateTimeSkew(view, clusterTime);
         return skew.compareTo(ClusterClock.MAX_SKEW) <= 0
                 ? null
-                : "the time in the cluster state is " + formatDuration(skew)
-                        + " ahead of the managers' clocks, which delays expiry (e.g. of join tokens);"
-                        + " if the clocks are correct, run: fabric time set";
+                : "the newest timestamp in the cluster state is " + formatDuration(skew)
+                        + " in the future, so join tokens and quarantines may expire late;"
+                        + " if the managers' clocks are correct, run: fabric time set";
     }
 
     private static String formatDuration(Duration duration) {

@@ -98,7 +98,10 @@ final class WebUiSessionResource {
                     context.fabric(), operatorUser.operator().id());
         }
         throw new ProblemDetailsException(
-                403, Reason.NOT_ALLOWED, "this request requires an operator credential, not a session or an ID token");
+                403,
+                Reason.NOT_ALLOWED,
+                "cannot start a web UI session: send an operator credential (see 'fabric operator')"
+                        + " in the Authorization header");
     }
 
     void show(RestExchange exchange) {

@@ -69,9 +69,9 @@ public final class BackupRestorer {
         Backup backup = Backup.parse(read(file));
         Backup.Header header = backup.header();
         if (keyFile == null) {
-            throw new IOException("a sealing key is required; pass --backup-key with the sealing.key"
-                    + " file from the data directory of any manager of cluster " + header.cluster() + " (key "
-                    + header.sealedUnder() + ")");
+            throw new IOException("cannot decrypt the backup without its key (fingerprint " + header.sealedUnder()
+                    + "); copy the sealing.key file from a manager of cluster " + header.cluster()
+                    + " and pass it with --backup-key");
         }
         byte[] key = SealingKeyFile.open(keyFile, passphrase).sealingKey();
         BackupRestorer restorer = new BackupRestorer(header, backup.open(new SecretCipher(key)), key);

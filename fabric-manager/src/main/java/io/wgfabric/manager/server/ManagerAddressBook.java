@@ -74,12 +74,12 @@ final class ManagerAddressBook {
                 .map(id -> names.getOrDefault(id, id))
                 .sorted()
                 .collect(Collectors.joining(", "));
-        String prefix = "waiting for a majority of the managers";
         if (missing.isEmpty() && !log.voters().isEmpty()) {
-            return prefix + " to respond (all are connected)";
+            return "waiting for a majority of the managers to respond (all are connected)";
         }
-        return prefix + (missing.isEmpty() ? "" : ": " + missing) + " at "
-                + String.join(", ", new TreeSet<>(known.replication()))
+        String managers = missing.isEmpty() ? "the other managers" : missing;
+        String addresses = String.join(", ", new TreeSet<>(known.replication()));
+        return "waiting for a majority of the managers: trying to reach " + managers + " at " + addresses
                 + "; start them, or pass their new addresses with 'fabric server run --manager HOST'";
     }
 }

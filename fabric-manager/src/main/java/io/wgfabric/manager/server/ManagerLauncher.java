@@ -320,7 +320,7 @@ final class ManagerLauncher {
                 renewer.renewIfNeeded(view, ClusterKeyring.open(view, cipher, environment.certificateLifetime()));
             } catch (CryptoException e) {
                 Level level = warned.getAndSet(true) ? Level.DEBUG : Level.WARNING;
-                LOGGER.log(level, "Cannot check the manager certificate for renewal yet: {0}", e.getMessage());
+                LOGGER.log(level, "Cannot check or renew the manager certificate; will retry: {0}", e.getMessage());
             }
         };
     }

@@ -79,8 +79,8 @@ final class ManagerRemovalDetector {
             StateVersion ownVersion = localVersion.get();
             String reason = removedAt.epoch() > ownVersion.epoch()
                     ? "the cluster was rebuilt without this manager in a disaster recovery"
-                            + " (state epoch " + removedAt.epoch()
-                            + " replaced epoch " + ownVersion.epoch() + ")"
+                            + " (the cluster is now at epoch " + removedAt.epoch()
+                            + ", but this manager is at epoch " + ownVersion.epoch() + ")"
                     : "this manager is no longer a cluster member";
             throw new IOException(reason + "; delete its data directory and rejoin with a new token");
         }

@@ -341,7 +341,9 @@ public final class DataDirectory implements AutoCloseable {
         } catch (JacksonException e) {
             throw new IOException(root.resolve(name) + " is corrupt; restore it from a backup", e);
         } catch (AccessDeniedException e) {
-            throw new IOException("cannot read " + root.resolve(name) + ": permission denied; run as its owner", e);
+            throw new IOException(
+                    "cannot read " + root.resolve(name) + ": permission denied; run this command as the file's owner",
+                    e);
         }
     }
 

@@ -134,10 +134,13 @@ public final class SealingKeyFile {
             }
             return Files.readAllBytes(file);
         } catch (NoSuchFileException e) {
-            String remedy = "restore it, specify its path with --sealing-key, or rejoin with a new data directory";
-            throw new IOException("sealing key file " + file + " not found; " + remedy, e);
+            throw new IOException(
+                    "sealing key file " + file + " not found; restore the file, specify its path with --sealing-key,"
+                            + " or rejoin with a new data directory",
+                    e);
         } catch (AccessDeniedException e) {
-            throw new IOException("cannot read " + file + ": permission denied; run as its owner", e);
+            throw new IOException(
+                    "cannot read " + file + ": permission denied; run this command as the file's owner", e);
         }
     }
 

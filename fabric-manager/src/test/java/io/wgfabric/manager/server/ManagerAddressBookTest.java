@@ -43,7 +43,7 @@ final class ManagerAddressBookTest {
                         InetSocketAddress.createUnresolved("m2.invalid", 7800)),
                 addressBook.replicationAddresses());
         assertEquals(
-                "waiting for a majority of the managers: " + OTHER.text()
+                "waiting for a majority of the managers: trying to reach " + OTHER.text()
                         + " at 10.0.0.2:7800, m2.invalid:7800; start them, or pass their"
                         + " new addresses with 'fabric server run --manager HOST'",
                 addressBook.describeMissing(status(Set.of(SELF.text()))));

@@ -199,8 +199,8 @@ class QuorumRecoveryTest extends ClusterTestBase {
         recover("m1");
         ManagerServer recovered = cluster.run("m1");
 
-        String error = assertStartupFails("m2", "state epoch 2");
-        assertTrue(error.contains("replaced epoch 1"), error);
+        String error = assertStartupFails("m2", "cluster is now at epoch 2");
+        assertTrue(error.contains("this manager is at epoch 1"), error);
         assertEquals(1, recovered.fabric().log().status().voters().size());
         assertEquals(1, view(recovered).nodes().size());
     }

@@ -56,8 +56,8 @@ public final class JoinThroughputBenchmark {
             runner.measure(BenchmarkRun.intOption("rounds", 3), seconds, BenchmarkRun.intOption("warmup", 6));
             run.printTable(runner.table("ops", List.of(ETCD)));
             BenchmarkRun.print(
-                    "Each system runs for %d s per round, split into 2 s slices that alternate with the other systems."
-                            + " Values are medians of the per-round results."
+                    "Each value is the median of all rounds. In a round, the compared systems take 2 s turns"
+                            + " until each has run for %d s."
                             + " Writes use fsync, and members use mutual TLS. %s",
                     seconds, run.describeMachine());
             runner.writeResults(seconds);

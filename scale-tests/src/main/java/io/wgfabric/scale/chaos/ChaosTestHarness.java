@@ -142,7 +142,7 @@ final class ChaosTestHarness implements AutoCloseable {
         finalChecker.checkState();
         for (FabricNode host : cluster.members()) {
             if (!auditChecker.fetchFromAny(List.of(host), RECOVERY_TIMEOUT)) {
-                recorder.recordViolation("cannot read the audit log from " + host + " with a quorum read");
+                recorder.recordViolation("Expected manager " + host + " to return an up-to-date audit log");
             }
         }
         long managersWithSnapshot = cluster.members().stream()

@@ -182,12 +182,14 @@ public final class FabricCluster implements AutoCloseable {
 
         /** Creates the network without any nodes, for tests that add the nodes themselves. */
         public FabricCluster startEmpty() {
-            if ((engine == Engine.DOCKER && (!tunnels || embeddedApp != null))
-                    || (engine == Engine.PROCESS && peers > 0)) {
-                String unsupported =
-                        engine == Engine.DOCKER ? "an embedded application or a cluster without tunnels" : "peers";
+            if (engine == Engine.DOCKER && (!tunnels || embeddedApp != null)) {
                 throw new IllegalStateException(
-                        "engine " + engine + " cannot run " + unsupported + "; use withEngine(Engine.NETNS)");
+                        "a test cluster in Docker cannot embed an application or disable tunnels;"
+                                + " use withEngine(Engine.NETNS)");
+            }
+            if (engine == Engine.PROCESS && peers > 0) {
+                throw new IllegalStateException("a test cluster of plain processes supports only managers, not peers;"
+                        + " use withEngine(Engine.NETNS)");
             }
             KernelLimitChecker.warningsFor(managers + peers).forEach(progress);
             NamespaceNetwork.Topology topology =
@@ -198,7 +200,7 @@ public final class FabricCluster implements AutoCloseable {
                 case PROCESS -> TestNetwork.loopback(logDirectory);
             };
             if (tunnels && network instanceof NamespaceNetwork namespaceNetwork) {
-                progress.accept("Using " + namespaceNetwork.ensureWireGuard(progress));
+                progress.accept(namespaceNetwork.ensureWireGuard(progress));
             }
             return new FabricCluster(this, network);
         }

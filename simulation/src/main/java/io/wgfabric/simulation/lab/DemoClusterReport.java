@@ -86,9 +86,10 @@ final class DemoClusterReport {
         }
         console.println("");
         long failures = failureCount();
+        String duration = Durations.format(elapsed);
         String summary = failures == 0
-                ? "All " + checks().size() + " checks passed in "
-                : failures + " of " + checks().size() + " checks FAILED in ";
-        console.println(console.colorResult(failures == 0, summary + Durations.format(elapsed)));
+                ? "All " + checks().size() + " checks passed in " + duration
+                : failures + " of " + checks().size() + " checks FAILED in " + duration;
+        console.println(console.colorResult(failures == 0, summary));
     }
 }

@@ -92,7 +92,7 @@ public final class DemoClusterScenarios {
         step("2 Create join tokens", () -> {
             tokens.put(Role.MGMT, fabric.createToken(Role.MGMT, managers));
             tokens.put(Role.PEER, fabric.createToken(Role.PEER, peers));
-            return "one token for the managers, one for " + peers + " peers";
+            return "created a manager token and a token for " + peers + " peers";
         });
         if (managers > 1) {
             step(
@@ -255,14 +255,15 @@ public final class DemoClusterScenarios {
     private String expectJoinRejected(String description, JoinToken token, String reason) {
         String name = "Join with " + description + " is rejected";
         try {
-            return report.check(name, false, fabric.addPeer(token, List.of()) + " was allowed to join");
+            FabricNode joined = fabric.addPeer(token, List.of());
+            return report.check(name, false, "Expected the join to be rejected, but " + joined + " joined the cluster");
         } catch (NodeStartupException e) {
             TestHost machine = e.node().machine();
             String output = String.join(" / ", e.node().tailOutput(2));
             if (machine instanceof NamespaceTestHost host) {
                 boolean clean = host.interfaces().size() == 2 && !Files.exists(host.dataDirectory());
                 String details = "expected no leftover network interface or data directory on " + host;
-                report.check("A node that fails to join cleans up its host", clean, details);
+                report.check("A failed join leaves no network interface or data directory behind", clean, details);
             }
             boolean passed = machine.awaitExit() == 1 && e.node().tailOutput(2).size() == 1 && output.contains(reason);
             return report.check(name, passed, output);

@@ -128,11 +128,11 @@ public final class NamespaceNetwork extends TestNetwork {
                 .toList();
     }
 
-    /** Installs the WireGuard tools if necessary. Returns a description of the implementation that nodes will use. */
+    /** Installs the WireGuard tools if necessary. Returns a message naming the implementation that nodes will use. */
     public String ensureWireGuard(Consumer<String> progress) {
         DebianPackageInstaller.ensureInstalled(Map.of("wg", "wireguard-tools"), progress);
         if (kernelHasWireGuard()) {
-            return "kernel WireGuard";
+            return "Using kernel WireGuard";
         }
         String program = System.getenv().getOrDefault(USERSPACE_VARIABLE, "");
         if (program.isBlank()) {
@@ -145,7 +145,7 @@ public final class NamespaceNetwork extends TestNetwork {
             throw new TestClusterException("neither kernel WireGuard nor /dev/net/tun is available; load the tun module"
                     + " (in a container, pass --device /dev/net/tun)");
         }
-        return program + " because kernel WireGuard is not available";
+        return "Using " + program + " because kernel WireGuard is not available";
     }
 
     public boolean kernelHasWireGuard() {
