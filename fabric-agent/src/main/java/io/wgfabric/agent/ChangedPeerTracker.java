@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class ChangedPeerTracker {
     private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofSeconds(30);
 
-    /** The per-peer allowance for ping traffic, in bytes. Any more traffic means that this node is not idle. */
+    /** The number of bytes per peer up to which this node still counts as idle. It covers the agent's pings. */
     static final int PING_BYTES = 200;
 
     private final AtomicBoolean fullPassRequested = new AtomicBoolean();

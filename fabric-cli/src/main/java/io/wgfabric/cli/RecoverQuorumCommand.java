@@ -86,7 +86,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
                 + " (each recovery or restore starts a new epoch).");
         out.println(
                 plan.dropped().isEmpty()
-                        ? "No other managers will be removed."
+                        ? "The cluster has no other managers to remove."
                         : "Managers to be permanently removed: " + String.join(", ", plan.dropped()) + ".");
         if (!plan.wasVoter()) {
             out.println("This manager was not a voter and may be missing many committed"

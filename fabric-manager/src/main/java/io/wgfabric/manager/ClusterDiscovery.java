@@ -170,7 +170,7 @@ final class ClusterDiscovery {
         try {
             request = unseal(REQUEST_PURPOSE, body, DiscoveryRequest.class);
         } catch (CryptoException | JacksonException e) {
-            String detail = "shared secret mismatch; configure the same secret on all members";
+            String detail = "shared secret mismatch; configure the same secret on all managers";
             ProblemDetails problem = ProblemDetails.of(403, CommandRejection.Reason.NOT_ALLOWED, detail);
             return CompletableFuture.completedFuture(problem.toResponse());
         }

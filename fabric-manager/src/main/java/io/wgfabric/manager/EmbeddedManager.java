@@ -431,7 +431,7 @@ public final class EmbeddedManager implements AutoCloseable {
                     .toList();
             if (matches.size() != 1) {
                 throw new IllegalArgumentException(
-                        "cannot determine which of " + members + " is the local member; specify it with self(…)");
+                        "cannot determine which of " + members + " is this manager; specify it with self(…)");
             }
             EmbeddedManager manager = new EmbeddedManager(this, matches.get(0));
             manager.thread.setDaemon(true);

@@ -132,7 +132,7 @@ public final class TokenCommand {
                 names = "--address",
                 paramLabel = "IP",
                 converter = AddressConverter.class,
-                description = "Fixed overlay address for the single joining node. Default: allocated from the pool.")
+                description = "Fixed overlay address; only for a single-use token. Default: from the pool.")
         private @Nullable Address address;
 
         @Option(

@@ -324,7 +324,7 @@ public final class RaftProposalTracker {
         return since != null && leadership.leader() == null && nanoClock.getAsLong() - since >= NO_LEADER_TIMEOUT_NANOS;
     }
 
-    /** Returns whether {@link #tick} must still be called. True if requests are pending or there is no leader. */
+    /** Returns whether requests are pending or there is no leader. Only then is {@link #tick} needed. */
     boolean needsTick() {
         return !pending.isEmpty() || queries.hasPending() || leadership.leader() == null;
     }

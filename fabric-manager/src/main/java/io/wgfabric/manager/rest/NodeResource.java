@@ -163,7 +163,7 @@ final class NodeResource {
     void presharedKeys(RestExchange exchange) {
         PresharedKeyRequest body = exchange.parseBody(PresharedKeyRequest.class);
         if (!(exchange.caller() instanceof ApiCallerIdentity.Member member)) {
-            throw new IllegalStateException("only cluster members can request PSKs");
+            throw new IllegalStateException("only a node that has joined the cluster can request pre-shared keys");
         }
         exchange.noStore();
         try {

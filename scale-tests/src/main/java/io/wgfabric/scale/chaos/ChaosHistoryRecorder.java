@@ -1,10 +1,10 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.simulation.history.AddressLeaseModel;
-import io.wgfabric.simulation.history.IdempotencyModel;
-import io.wgfabric.simulation.history.JoinTokenModel;
-import io.wgfabric.simulation.history.NodeLifecycleModel;
 import io.wgfabric.simulation.history.RecordedOperation;
+import io.wgfabric.simulation.history.SequentialIdempotencyModel;
+import io.wgfabric.simulation.history.SequentialIpamModel;
+import io.wgfabric.simulation.history.SequentialNodeModel;
+import io.wgfabric.simulation.history.SequentialTokenModel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,16 +31,17 @@ final class ChaosHistoryRecorder {
     /** An entry that the audit log must contain. A null {@code outcome} matches any result. */
     record ExpectedAuditEntry(String request, @Nullable String outcome) {}
 
-    final PerObjectLinearizabilityChecker<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response>
-            tokenHistories = new PerObjectLinearizabilityChecker<>("token", new JoinTokenModel());
     final PerObjectLinearizabilityChecker<
-                    NodeLifecycleModel.State, NodeLifecycleModel.Request, NodeLifecycleModel.Response>
-            nodeHistories = new PerObjectLinearizabilityChecker<>("node", new NodeLifecycleModel());
+                    SequentialTokenModel.TokenState, SequentialTokenModel.Request, SequentialTokenModel.Response>
+            tokenHistories = new PerObjectLinearizabilityChecker<>("token", new SequentialTokenModel());
     final PerObjectLinearizabilityChecker<
-                    AddressLeaseModel.Lease, AddressLeaseModel.Request, AddressLeaseModel.Response>
-            addressHistories = new PerObjectLinearizabilityChecker<>("address", new AddressLeaseModel());
+                    SequentialNodeModel.State, SequentialNodeModel.Request, SequentialNodeModel.Response>
+            nodeHistories = new PerObjectLinearizabilityChecker<>("node", new SequentialNodeModel());
+    final PerObjectLinearizabilityChecker<
+                    SequentialIpamModel.Lease, SequentialIpamModel.Request, SequentialIpamModel.Response>
+            addressHistories = new PerObjectLinearizabilityChecker<>("address", new SequentialIpamModel());
     final PerObjectLinearizabilityChecker<String, String, String> responseHistories =
-            new PerObjectLinearizabilityChecker<>("request", new IdempotencyModel());
+            new PerObjectLinearizabilityChecker<>("request", new SequentialIdempotencyModel());
 
     final Map<String, CreatedToken> tokens = new ConcurrentHashMap<>();
     final Map<String, AdmittedNode> nodes = new ConcurrentHashMap<>();

@@ -1,10 +1,10 @@
 package io.wgfabric.scale.chaos;
 
-import static io.wgfabric.simulation.history.NodeLifecycleModel.Request.JOIN;
-import static io.wgfabric.simulation.history.NodeLifecycleModel.Request.READ;
-import static io.wgfabric.simulation.history.NodeLifecycleModel.Request.REMOVE;
-import static io.wgfabric.simulation.history.NodeLifecycleModel.Response.NOT_FOUND;
-import static io.wgfabric.simulation.history.NodeLifecycleModel.Response.OK;
+import static io.wgfabric.simulation.history.SequentialNodeModel.Request.JOIN;
+import static io.wgfabric.simulation.history.SequentialNodeModel.Request.READ;
+import static io.wgfabric.simulation.history.SequentialNodeModel.Request.REMOVE;
+import static io.wgfabric.simulation.history.SequentialNodeModel.Response.NOT_FOUND;
+import static io.wgfabric.simulation.history.SequentialNodeModel.Response.OK;
 import static java.util.Map.entry;
 
 import io.wgfabric.api.common.Bytes;
@@ -15,10 +15,10 @@ import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.CreatedToken;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
-import io.wgfabric.simulation.history.AddressLeaseModel;
-import io.wgfabric.simulation.history.JoinTokenModel;
-import io.wgfabric.simulation.history.NodeLifecycleModel;
 import io.wgfabric.simulation.history.RecordedOperation;
+import io.wgfabric.simulation.history.SequentialIpamModel;
+import io.wgfabric.simulation.history.SequentialNodeModel;
+import io.wgfabric.simulation.history.SequentialTokenModel;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.util.Base64;
@@ -62,9 +62,10 @@ final class ChaosWriteOperations {
                 String id = response.body().path("id").asString("");
                 String text = response.body().path("token").asString("");
                 recorder.tokens.putIfAbsent(requestId, new CreatedToken(requestId, id, text, uses, address));
-                var create = new JoinTokenModel.Create(uses);
+                var create = new SequentialTokenModel.Create(uses);
                 recorder.tokenHistories.add(
-                        requestId, RecordedOperation.of("create", invoked, returned, create, new JoinTokenModel.Ok()));
+                        requestId,
+                        RecordedOperation.of("create", invoked, returned, create, new SequentialTokenModel.Ok()));
             } else if (!response.problemType().equals("address-taken") || address == null) {
                 recorder.recordViolation("token creation was unexpectedly rejected: " + response);
             }
@@ -73,7 +74,8 @@ final class ChaosWriteOperations {
         @Override
         public void recordIndeterminate(ChaosHistoryRecorder recorder, long invoked) {
             recorder.tokenHistories.add(
-                    requestId, RecordedOperation.indeterminate("create", invoked, new JoinTokenModel.Create(uses)));
+                    requestId,
+                    RecordedOperation.indeterminate("create", invoked, new SequentialTokenModel.Create(uses)));
         }
     }
 
@@ -122,7 +124,7 @@ final class ChaosWriteOperations {
 
         @Override
         public void recordResponse(ChaosHistoryRecorder recorder, long invoked, long returned, ApiResponse response) {
-            JoinTokenModel.Response tokenResponse = tokenResponse(response);
+            SequentialTokenModel.Response tokenResponse = tokenResponse(response);
             if (tokenResponse == null) {
                 recorder.recordViolation("join was unexpectedly rejected: " + response);
                 return;
@@ -130,17 +132,17 @@ final class ChaosWriteOperations {
             recorder.tokenHistories.add(
                     token.key(),
                     RecordedOperation.of(
-                            requestId, invoked, returned, new JoinTokenModel.Use(requestId), tokenResponse));
+                            requestId, invoked, returned, new SequentialTokenModel.Use(requestId), tokenResponse));
             boolean addressTaken = response.problemType().equals("address-taken");
-            boolean joined = tokenResponse instanceof JoinTokenModel.Ok;
+            boolean joined = tokenResponse instanceof SequentialTokenModel.Ok;
             if (joined) {
                 recorder.nodeHistories.add(requestId, RecordedOperation.of("join", invoked, returned, JOIN, OK));
             }
             String fixedAddress = token.address();
             if (fixedAddress != null && (joined || addressTaken)) {
-                var acquire = new AddressLeaseModel.Acquire(requestId);
-                AddressLeaseModel.Response result =
-                        addressTaken ? new AddressLeaseModel.Rejection() : new AddressLeaseModel.Ok();
+                var acquire = new SequentialIpamModel.Acquire(requestId);
+                SequentialIpamModel.Response result =
+                        addressTaken ? new SequentialIpamModel.Rejection() : new SequentialIpamModel.Ok();
                 recorder.addressHistories.add(
                         fixedAddress, RecordedOperation.of("join", invoked, returned, acquire, result));
             }
@@ -160,15 +162,15 @@ final class ChaosWriteOperations {
             recorder.recordJoin(new AdmittedNode(requestId, id, address, token));
         }
 
-        private static JoinTokenModel.@Nullable Response tokenResponse(ApiResponse response) {
+        private static SequentialTokenModel.@Nullable Response tokenResponse(ApiResponse response) {
             if (response.ok() || isNodeRemoved(response)) {
-                return new JoinTokenModel.Ok();
+                return new SequentialTokenModel.Ok();
             }
             return switch (response.problemType()) {
-                case "token-used-up" -> new JoinTokenModel.TokenExhausted();
-                case "token-revoked" -> new JoinTokenModel.TokenRevoked();
-                case "token-unknown" -> new JoinTokenModel.TokenNotFound();
-                case "address-taken" -> new JoinTokenModel.OtherRejection();
+                case "token-used-up" -> new SequentialTokenModel.TokenExhausted();
+                case "token-revoked" -> new SequentialTokenModel.TokenRevoked();
+                case "token-unknown" -> new SequentialTokenModel.TokenNotFound();
+                case "address-taken" -> new SequentialTokenModel.OtherRejection();
                 default -> null;
             };
         }
@@ -177,12 +179,12 @@ final class ChaosWriteOperations {
         public void recordIndeterminate(ChaosHistoryRecorder recorder, long invoked) {
             recorder.tokenHistories.add(
                     token.key(),
-                    RecordedOperation.indeterminate(requestId, invoked, new JoinTokenModel.Use(requestId)));
+                    RecordedOperation.indeterminate(requestId, invoked, new SequentialTokenModel.Use(requestId)));
             recorder.nodeHistories.add(requestId, RecordedOperation.indeterminate("join", invoked, JOIN));
             if (token.address() != null) {
                 recorder.addressHistories.add(
                         token.address(),
-                        RecordedOperation.indeterminate("join", invoked, new AddressLeaseModel.Acquire(requestId)));
+                        RecordedOperation.indeterminate("join", invoked, new SequentialIpamModel.Acquire(requestId)));
             }
         }
     }
@@ -204,22 +206,22 @@ final class ChaosWriteOperations {
                 recorder.recordViolation("token revocation was unexpectedly rejected: " + response);
                 return;
             }
-            JoinTokenModel.Response result =
-                    response.ok() ? new JoinTokenModel.Ok() : new JoinTokenModel.TokenNotFound();
+            SequentialTokenModel.Response result =
+                    response.ok() ? new SequentialTokenModel.Ok() : new SequentialTokenModel.TokenNotFound();
             recorder.tokenHistories.add(
                     token.key(),
-                    RecordedOperation.of("revoke", invoked, returned, new JoinTokenModel.Revoke(), result));
+                    RecordedOperation.of("revoke", invoked, returned, new SequentialTokenModel.Revoke(), result));
         }
 
         @Override
         public void recordIndeterminate(ChaosHistoryRecorder recorder, long invoked) {
             recorder.tokenHistories.add(
-                    token.key(), RecordedOperation.indeterminate("revoke", invoked, new JoinTokenModel.Revoke()));
+                    token.key(), RecordedOperation.indeterminate("revoke", invoked, new SequentialTokenModel.Revoke()));
         }
     }
 
     /** Quarantines, releases or removes a node. */
-    record ChangeNode(String requestId, AdmittedNode node, NodeLifecycleModel.Request action)
+    record ChangeNode(String requestId, AdmittedNode node, SequentialNodeModel.Request action)
             implements ChaosWriteOperation {
         @Override
         public ApiRequest request() {
@@ -254,7 +256,7 @@ final class ChaosWriteOperations {
                         node.name(), RecordedOperation.of(action.name(), invoked, returned, READ, NOT_FOUND));
                 return;
             }
-            NodeLifecycleModel.Response outcome = outcome(response);
+            SequentialNodeModel.Response outcome = outcome(response);
             if (outcome == null) {
                 recorder.recordViolation("node change was unexpectedly rejected: " + response);
                 return;
@@ -263,20 +265,20 @@ final class ChaosWriteOperations {
                     node.name(), RecordedOperation.of(action.name(), invoked, returned, action, outcome));
             String address = node.token().address();
             if (action == REMOVE && outcome == OK && address != null) {
-                var release = new AddressLeaseModel.Release(node.name());
+                var release = new SequentialIpamModel.Release(node.name());
                 recorder.addressHistories.add(
                         address,
-                        RecordedOperation.of("remove", invoked, returned, release, new AddressLeaseModel.Ok()));
+                        RecordedOperation.of("remove", invoked, returned, release, new SequentialIpamModel.Ok()));
             }
         }
 
-        private static NodeLifecycleModel.@Nullable Response outcome(ApiResponse response) {
+        private static SequentialNodeModel.@Nullable Response outcome(ApiResponse response) {
             if (response.ok()) {
                 return OK;
             }
             return switch (response.problemType()) {
                 case "node-unknown" -> NOT_FOUND;
-                case "node-wrong-state" -> NodeLifecycleModel.Response.WRONG_STATE;
+                case "node-wrong-state" -> SequentialNodeModel.Response.WRONG_STATE;
                 default -> null;
             };
         }
@@ -287,7 +289,8 @@ final class ChaosWriteOperations {
             if (action == REMOVE && node.token().address() != null) {
                 recorder.addressHistories.add(
                         node.token().address(),
-                        RecordedOperation.indeterminate("remove", invoked, new AddressLeaseModel.Release(node.name())));
+                        RecordedOperation.indeterminate(
+                                "remove", invoked, new SequentialIpamModel.Release(node.name())));
             }
         }
     }

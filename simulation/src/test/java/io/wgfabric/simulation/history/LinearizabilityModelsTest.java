@@ -2,22 +2,22 @@ package io.wgfabric.simulation.history;
 
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import io.wgfabric.simulation.history.AddressLeaseModel.Acquire;
-import io.wgfabric.simulation.history.AddressLeaseModel.CurrentHolder;
-import io.wgfabric.simulation.history.AddressLeaseModel.Rejection;
-import io.wgfabric.simulation.history.AddressLeaseModel.Release;
-import io.wgfabric.simulation.history.JoinTokenModel.Create;
-import io.wgfabric.simulation.history.JoinTokenModel.OtherRejection;
-import io.wgfabric.simulation.history.JoinTokenModel.Read;
-import io.wgfabric.simulation.history.JoinTokenModel.ReadResult;
-import io.wgfabric.simulation.history.JoinTokenModel.Revoke;
-import io.wgfabric.simulation.history.JoinTokenModel.TokenExhausted;
-import io.wgfabric.simulation.history.JoinTokenModel.TokenRevoked;
-import io.wgfabric.simulation.history.JoinTokenModel.Use;
 import io.wgfabric.simulation.history.LinearizabilityResult.Linearizable;
 import io.wgfabric.simulation.history.LinearizabilityResult.NotLinearizable;
-import io.wgfabric.simulation.history.NodeLifecycleModel.Request;
-import io.wgfabric.simulation.history.NodeLifecycleModel.Response;
+import io.wgfabric.simulation.history.SequentialIpamModel.Acquire;
+import io.wgfabric.simulation.history.SequentialIpamModel.CurrentHolder;
+import io.wgfabric.simulation.history.SequentialIpamModel.Rejection;
+import io.wgfabric.simulation.history.SequentialIpamModel.Release;
+import io.wgfabric.simulation.history.SequentialNodeModel.Request;
+import io.wgfabric.simulation.history.SequentialNodeModel.Response;
+import io.wgfabric.simulation.history.SequentialTokenModel.Create;
+import io.wgfabric.simulation.history.SequentialTokenModel.OtherRejection;
+import io.wgfabric.simulation.history.SequentialTokenModel.Read;
+import io.wgfabric.simulation.history.SequentialTokenModel.ReadResult;
+import io.wgfabric.simulation.history.SequentialTokenModel.Revoke;
+import io.wgfabric.simulation.history.SequentialTokenModel.TokenExhausted;
+import io.wgfabric.simulation.history.SequentialTokenModel.TokenRevoked;
+import io.wgfabric.simulation.history.SequentialTokenModel.Use;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -28,10 +28,10 @@ import org.junit.jupiter.api.Test;
 final class LinearizabilityModelsTest {
     private static final long BUDGET = 100_000;
 
-    private static final JoinTokenModel.Response OK = new JoinTokenModel.Ok();
-    private static final JoinTokenModel TOKEN = new JoinTokenModel();
-    private static final AddressLeaseModel LEASE = new AddressLeaseModel();
-    private static final NodeLifecycleModel NODE = new NodeLifecycleModel();
+    private static final SequentialTokenModel.Response OK = new SequentialTokenModel.Ok();
+    private static final SequentialTokenModel TOKEN = new SequentialTokenModel();
+    private static final SequentialIpamModel LEASE = new SequentialIpamModel();
+    private static final SequentialNodeModel NODE = new SequentialNodeModel();
 
     private static <I, O> RecordedOperation<I, O> op(long invoked, long returned, I request, O response) {
         return RecordedOperation.of("p" + invoked, invoked, returned, request, response);
@@ -118,7 +118,7 @@ final class LinearizabilityModelsTest {
 
     @Test
     void indeterminateTokenUseCountsAtMostOnce() {
-        RecordedOperation<JoinTokenModel.Request, JoinTokenModel.Response> timedOutUse =
+        RecordedOperation<SequentialTokenModel.Request, SequentialTokenModel.Response> timedOutUse =
                 RecordedOperation.indeterminate("p", 2, new Use("a"));
         assertAccepts(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(0, false)));
         assertAccepts(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(1, false)));
@@ -139,28 +139,28 @@ final class LinearizabilityModelsTest {
     void addressHasAtMostOneHolder() {
         assertAccepts(
                 LEASE,
-                op(0, 10, new Acquire("a"), new AddressLeaseModel.Ok()),
+                op(0, 10, new Acquire("a"), new SequentialIpamModel.Ok()),
                 op(0, 10, new Acquire("b"), new Rejection()),
-                op(11, 12, new AddressLeaseModel.Read(), new CurrentHolder("a")));
+                op(11, 12, new SequentialIpamModel.Read(), new CurrentHolder("a")));
         assertRejects(
                 LEASE,
-                op(0, 10, new Acquire("a"), new AddressLeaseModel.Ok()),
-                op(0, 10, new Acquire("b"), new AddressLeaseModel.Ok()));
+                op(0, 10, new Acquire("a"), new SequentialIpamModel.Ok()),
+                op(0, 10, new Acquire("b"), new SequentialIpamModel.Ok()));
     }
 
     @Test
     void releasedAddressEntersCooldown() {
         assertAccepts(
                 LEASE,
-                op(0, 1, new Acquire("a"), new AddressLeaseModel.Ok()),
-                op(2, 3, new Release("a"), new AddressLeaseModel.Ok()),
+                op(0, 1, new Acquire("a"), new SequentialIpamModel.Ok()),
+                op(2, 3, new Release("a"), new SequentialIpamModel.Ok()),
                 op(4, 5, new Acquire("b"), new Rejection()),
-                op(6, 7, new AddressLeaseModel.Read(), new CurrentHolder(null)));
+                op(6, 7, new SequentialIpamModel.Read(), new CurrentHolder(null)));
         assertRejects(
                 LEASE,
-                op(0, 1, new Acquire("a"), new AddressLeaseModel.Ok()),
-                op(2, 3, new Release("a"), new AddressLeaseModel.Ok()),
-                op(4, 5, new Acquire("b"), new AddressLeaseModel.Ok()));
+                op(0, 1, new Acquire("a"), new SequentialIpamModel.Ok()),
+                op(2, 3, new Release("a"), new SequentialIpamModel.Ok()),
+                op(4, 5, new Acquire("b"), new SequentialIpamModel.Ok()));
     }
 
     @Test
@@ -189,7 +189,7 @@ final class LinearizabilityModelsTest {
 
     @Test
     void sameRequestIdYieldsSameResponse() {
-        SequentialModel<String, String, String> model = new IdempotencyModel();
+        SequentialModel<String, String, String> model = new SequentialIdempotencyModel();
         RecordedOperation<String, String> first = RecordedOperation.of("a", 0, 10, "r", "done");
         assertAccepts(
                 model,

@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
  * A linearizability model of one IP address lease. At most one node holds the address, and a released address is not
  * reused.
  */
-public final class AddressLeaseModel
-        implements SequentialModel<AddressLeaseModel.Lease, AddressLeaseModel.Request, AddressLeaseModel.Response> {
+public final class SequentialIpamModel
+        implements SequentialModel<
+                SequentialIpamModel.Lease, SequentialIpamModel.Request, SequentialIpamModel.Response> {
 
     /**
      * The allocation state of one address. {@code holder} is the node that holds it, if any. {@code coolingDown} means

@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
  * A sequential model of a join token with a limited number of uses. A retry with the same request ID returns the
  * original response and does not consume another use.
  */
-public final class JoinTokenModel
-        implements SequentialModel<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response> {
+public final class SequentialTokenModel
+        implements SequentialModel<
+                SequentialTokenModel.TokenState, SequentialTokenModel.Request, SequentialTokenModel.Response> {
 
     /**
      * The modeled state of a join token. It includes the response to each request ID. Before creation, {@code maxUses}

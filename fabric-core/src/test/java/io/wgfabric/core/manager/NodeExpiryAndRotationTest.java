@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
  * Tests the Raft leader's time-based actions on nodes. The leader removes ephemeral nodes, ends quarantines and skips
  * offline nodes in a key rotation.
  */
-class NodeLifecycleAutomationTest {
+class NodeExpiryAndRotationTest {
     private static final NodeId NODE = NodeId.of(1);
     private static final Duration GRACE = ClusterLimits.DEFAULT_EPHEMERAL_GRACE;
 
