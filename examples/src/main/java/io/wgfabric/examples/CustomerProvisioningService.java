@@ -65,7 +65,7 @@ final class CustomerProvisioningService {
         return Objects.requireNonNull(System.getenv(name), () -> "environment variable " + name + " must be set");
     }
 
-    /** Returns whether the caller presented the shop staff's API key. Comparing digests prevents timing attacks. */
+    /** Returns whether the given API key is the one for staff. Comparing digests prevents timing attacks. */
     boolean isStaff(@Nullable String presentedKey) {
         return presentedKey != null && digest(presentedKey).equals(keyDigest);
     }

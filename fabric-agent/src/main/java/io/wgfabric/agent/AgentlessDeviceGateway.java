@@ -103,7 +103,7 @@ final class AgentlessDeviceGateway {
         void run() throws IOException;
     }
 
-    /** Runs an action and logs any failure. A broken gateway must not disrupt the mesh. */
+    /** Runs an action and logs I/O and network errors instead of throwing them. They must not disrupt the mesh. */
     private void runLoggingErrors(IoAction action) {
         try {
             action.run();

@@ -65,10 +65,7 @@ public final class CertificateRenewer {
         status = CertificateStatus.of(activeCertificate, activeTrustBundle);
     }
 
-    /**
-     * Cached facts about this node's certificate. Every heartbeat needs them. They are valid until the certificate
-     * files change.
-     */
+    /** This node's certificate with its renewal time. Cached until the certificate files change. */
     private record CertificateStatus(
             X509Certificate certificate, TrustBundle trustBundle, Instant dueAt, boolean issuedByActiveCa) {
         static CertificateStatus of(X509Certificate certificate, TrustBundle trustBundle) {

@@ -39,7 +39,6 @@ final class ChangedPeerTracker {
     /** The netmap that is fully applied to the WireGuard interfaces, or null while changes are pending. */
     private @Nullable Netmap converged;
 
-    /** The traffic counters at the start of the last full reconciliation. Empty if unknown. */
     private Optional<ActivityCounters> baseline = Optional.empty();
 
     private long lastFullPassNanos;

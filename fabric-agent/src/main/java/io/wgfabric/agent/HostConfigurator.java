@@ -145,7 +145,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
             boolean relayingDenied = requested.relays() && !allowed.relays();
             String message = relayingDenied
                     ? "Not relaying traffic between other nodes: this host has not offered to be a hub;"
-                            + " add 'hub' to its routes with 'fabric peer advertise-routes'"
+                            + " to offer, run 'fabric peer advertise-routes hub' (also list any subnets it advertises)"
                     : "Not forwarding some of the traffic to " + requested.localSubnets()
                             + ": this host forwards only to the routes that it advertises, currently "
                             + settings.advertisedRoutes() + "; add routes with 'fabric peer advertise-routes'";

@@ -41,12 +41,12 @@ final class IdleHeartbeatSuppressor {
         return true;
     }
 
-    /** Returns true once every {@code period} heartbeats, on the first one. Skipped heartbeats count. */
+    /** Returns whether this heartbeat is the first in a cycle of the given length. Skipped heartbeats count. */
     boolean isPeriodStart(int period) {
         return count % period <= skipped;
     }
 
-    /** Returns true once every {@code period} heartbeats, on the last one. Skipped heartbeats count. */
+    /** Returns whether this heartbeat is the last in a cycle of the given length. Skipped heartbeats count. */
     boolean isPeriodEnd(int period) {
         return (count + 1) % period <= skipped;
     }

@@ -21,7 +21,7 @@ import java.util.Optional;
  * unterminated last line is the result of a crash and is ignored. Thread-safe.
  */
 public final class NetmapCacheFile {
-    /** The minimum netmap size assumed by {@link #deltaRatio}. It avoids frequent rewrites of small files. */
+    /** Smaller netmaps are counted as this many bytes. This avoids frequent rewrites of small files. */
     private static final long MIN_BASE_BYTES = 16 << 10;
 
     private final NodeDataDirectory directory;

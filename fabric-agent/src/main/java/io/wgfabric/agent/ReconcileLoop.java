@@ -454,7 +454,7 @@ final class ReconcileLoop {
         }
     }
 
-    /** Prepares this loop for shutdown. Stops pinging peers and wakes the loop if it waits. Thread-safe. */
+    /** Stops pinging peers. Also wakes this loop if it is waiting, so that it can shut down. Thread-safe. */
     void stop() {
         prober.close();
         scheduler.wake();

@@ -44,7 +44,7 @@ final class StatusReporter {
     /** Every Nth heartbeat is also sent to a second manager. The first might misreport this node's state. */
     private static final int SECONDARY_PERIOD = 3;
 
-    /** The number of heartbeats after which this node picks a new secondary manager. Equals 30 minutes. */
+    /** The number of heartbeats before another manager is chosen to receive heartbeat copies (30 minutes). */
     private static final int SECONDARY_ROTATION_PERIOD = 360;
 
     /** How long to wait for a heartbeat response. Short enough to fail over before the node seems unresponsive. */

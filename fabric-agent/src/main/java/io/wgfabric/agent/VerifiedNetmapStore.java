@@ -33,7 +33,7 @@ public final class VerifiedNetmapStore {
     private final NodeId self;
     private final NetmapVerifier verifier;
 
-    /** {@link #MAX_GROWTH} plus random jitter. This keeps nodes from all fetching a full netmap at once. */
+    /** The size limit for stored deltas, as a multiple of the netmap size. Jitter staggers full fetches. */
     private final double maxGrowth = MAX_GROWTH + ThreadLocalRandom.current().nextDouble();
 
     private volatile StateVersion latestVersion;

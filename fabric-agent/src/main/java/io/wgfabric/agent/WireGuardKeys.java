@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A node's WireGuard private keys. {@code main} is for the main interface, and {@code spare} for the interface used in
  * key rotations. During a rotation, the record also holds their replacements. The keys never leave the node. Immutable.
+ *
+ * @param nextMain persisted before it is published, so that a crash in between loses nothing
  */
 record WireGuardKeys(
         PrivateKey main,

@@ -179,7 +179,7 @@ class NodeStoreTest {
         return Files.createDirectories(file.resolveSibling(name + ".new").resolve("blocker"));
     }
 
-    /** Undoes {@link #block}. Leaves a half-written temporary file, as a crash would. */
+    /** Makes a blocked file writable again. Leaves a half-written temporary file, as a crash would. */
     private static void unblock(Path blocker) throws IOException {
         Files.delete(blocker);
         Files.delete(blocker.getParent());

@@ -39,7 +39,7 @@ public record CommandRejection(Reason reason, String message) {
          * managers during a key rotation has the same effect. Retry with a new command.
          */
         SEALING_OUTDATED("sealing-outdated", Category.CONFLICT),
-        /** The IP address cannot be released. It must be reserved or be waiting to become reusable. */
+        /** The IP address to release is neither reserved nor waiting to be reused. */
         ADDRESS_UNKNOWN("address-unknown", Category.NOT_FOUND),
         /**
          * The command conflicts with a signing key rotation. The keys changed after the command was created, or a

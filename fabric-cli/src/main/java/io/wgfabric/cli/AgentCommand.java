@@ -52,7 +52,7 @@ abstract class AgentCommand implements Callable<Integer> {
         managerOption.readOptions(parser);
     }
 
-    /** Parses the non-empty arguments after {@code fabric peer}. Returns empty if only picocli can parse them. */
+    /** Parses the arguments after {@code fabric peer}. Needs at least one. Empty if only picocli can parse them. */
     static Optional<AgentCommand> tryParse(List<String> args, Map<String, String> environment) {
         AgentCommand command = switch (args.get(0)) {
             case "join" -> new JoinCommand();

@@ -16,10 +16,6 @@ import picocli.CommandLine.Model.OptionSpec;
  * because they would appear in help and shell completion.
  */
 final class DeprecatedCliNames implements IParameterPreprocessor {
-    /**
-     * The current names of renamed CLI arguments. Keyed by command, then by the former option or first positional
-     * argument.
-     */
     private static final Map<String, Map<String, String>> RENAMED = Map.ofEntries(
             Map.entry("fabric apply", Map.of("--plan", "--dry-run")),
             Map.entry("fabric audit", Map.of("--place", "--cursor-file")),

@@ -163,7 +163,7 @@ public final class EmbeddedFabric implements AutoCloseable {
     }
 
     /**
-     * Returns the tenant with this name. The tenant is created when its first token is issued.
+     * Returns the named tenant, an isolated group of peers. The tenant is created when its first token is issued.
      *
      * @throws IllegalArgumentException unless the name is 1 to 56 characters of {@code A-Z a-z 0-9 . _ -}
      */

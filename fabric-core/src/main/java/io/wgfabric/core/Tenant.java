@@ -68,7 +68,7 @@ public final class Tenant {
                 .thenCompose(ignored -> tokens.issue(actor, request, spec.withTag(tag)));
     }
 
-    /** Creates the tenant. The command is idempotent, so a random request ID is safe. */
+    /** Adds this group of peers to the cluster state. The command is idempotent, so a random request ID is safe. */
     private CompletionStage<Void> create(Actor actor) {
         return fabric.submit(actor, new RequestId("tenant:" + UUID.randomUUID()), new InternalCommand.AddTenant(tag))
                 .thenAccept(CommandOutcome::orThrow);

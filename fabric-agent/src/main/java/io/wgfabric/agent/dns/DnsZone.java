@@ -126,7 +126,7 @@ final class DnsZone {
         return nodes.get(reverse(address));
     }
 
-    /** Returns the DNS servers of the longest matching private domain. Cluster names ignore parent domains. */
+    /** Returns the upstream DNS servers for a name. The longest domain wins; cluster names ignore parent domains. */
     List<Endpoint> upstream(Name name) {
         return upstreams.entrySet().stream()
                 .filter(rule -> name.subdomain(rule.getKey()) && (!owns(name) || owns(rule.getKey())))

@@ -32,10 +32,7 @@ public final class ForwardingConfigurator {
     private static final Logger LOGGER = System.getLogger(ForwardingConfigurator.class.getName());
     private static final String TABLE = "wgfabric";
 
-    /**
-     * The comment text on the nftables rule that blocks non-overlay forwarding. Its presence shows that the agent
-     * enabled host-wide IP forwarding.
-     */
+    /** The comment that marks the agent's nftables drop rule. It shows that the agent enabled IP forwarding. */
     private static final String GUARD_MARKER = "for the fabric alone: ";
 
     private final Set<String> interfaces;

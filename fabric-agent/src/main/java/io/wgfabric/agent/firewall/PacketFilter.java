@@ -65,8 +65,8 @@ public final class PacketFilter {
         if (!hasInterfaces) {
             return config == null
                     ? ""
-                    : "the application that embeds this agent supplies its own"
-                            + " WireGuard backend and must filter packets itself";
+                    : "the agent cannot filter packets on a custom WireGuard backend;"
+                            + " the application that embeds the agent must enforce the access policy";
         }
         if (config == null) {
             if (!removed) {

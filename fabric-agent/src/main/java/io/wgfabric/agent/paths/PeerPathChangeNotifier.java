@@ -41,8 +41,8 @@ public final class PeerPathChangeNotifier implements AutoCloseable {
     private @Nullable Address boundAddress;
 
     /**
-     * Reads pending notifications that a peer has switched away from its direct connection. Returns the senders since
-     * the last call. Listens on the given address.
+     * Returns the peers that reported abandoning their direct path to this node. Covers the reports since the last
+     * call. Listens on the given address.
      */
     public Set<Address> receiveLeaves(Address localAddress) {
         Set<Address> senders = new TreeSet<>();

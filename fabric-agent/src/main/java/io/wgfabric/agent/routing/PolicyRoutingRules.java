@@ -57,7 +57,7 @@ public final class PolicyRoutingRules {
     /** The routing table for default routes through an exit node. */
     static final int EXIT_TABLE = 5182;
 
-    /** The priority of the agent's first routing rule. It precedes strongSwan's 220 and Tailscale's 5210. */
+    /** The priority of the routing rule for WireGuard's own packets. Precedes strongSwan (220) and Tailscale (5210). */
     private static final int PREF_WIREGUARD_BYPASS = 181;
 
     private static final int PREF_OVERLAY_SOURCE = 182;

@@ -91,8 +91,8 @@ final class InterfaceDiff {
     }
 
     /**
-     * Adds the changes that set up the network interface. Peers are handled separately. The port is bound last, when a
-     * failure is reported immediately, but before any peer can be contacted.
+     * Appends the steps that configure the network interface to {@code changes}. Peers are handled separately. The port
+     * is bound last, when a failure is reported immediately, but before any peer can be contacted.
      */
     void setUpLink(List<WireGuardChange> changes) {
         if (!actual.exists()) {

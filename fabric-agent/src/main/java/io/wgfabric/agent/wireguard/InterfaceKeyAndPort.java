@@ -14,7 +14,7 @@ public record InterfaceKeyAndPort(PrivateKey privateKey, int listenPort, boolean
         }
     }
 
-    /** Creates an instance with {@code force} set to false. A key change then waits until the old key is unused. */
+    /** Creates settings whose key takes effect only after peers stop using the old key. */
     public InterfaceKeyAndPort(PrivateKey privateKey, int listenPort) {
         this(privateKey, listenPort, false);
     }

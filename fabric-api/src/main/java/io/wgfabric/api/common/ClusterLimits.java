@@ -58,7 +58,7 @@ public final class ClusterLimits {
 
     /** The maximum number of address reservations in a cluster. */
     public static final int MAX_RESERVATIONS = 100_000;
-    /** The number of released IP addresses above which they are reused before any new address is allocated. */
+    /** The size threshold for the queue of released IP addresses. Above it, allocation prefers released addresses. */
     public static final int ADDRESS_REUSE_THRESHOLD = 100_000;
     /** The maximum number of subnet routes that a node can advertise. */
     public static final int MAX_ROUTES = 16;

@@ -54,7 +54,7 @@ public record NodePublicKeys(
         return slot == InterfaceSlot.MAIN ? main : spare;
     }
 
-    /** Returns the version of the secret used to derive an interface's PSKs. 0 if the interface uses no PSKs. */
+    /** Returns the pre-shared key (PSK) version of a WireGuard interface. 0 if the interface uses no PSKs. */
     public int generation(InterfaceSlot slot) {
         Integer generation = slot == InterfaceSlot.MAIN ? mainGeneration : spareGeneration;
         return generation == null ? 0 : generation;

@@ -21,7 +21,7 @@ public record SigningKeyVersions(int oldest, int used, int newest, Instant since
         Objects.requireNonNull(since);
         if (oldest < 1 || used < oldest || newest < used || newest > oldest + 1) {
             throw new IllegalArgumentException("invalid signing key versions (oldest " + oldest + ", active " + used
-                    + ", newest " + newest + "): expected 1 <= oldest <= active <= newest <= oldest + 1");
+                    + ", newest " + newest + "): they must be positive, in that order, and at most 1 apart");
         }
     }
 

@@ -309,8 +309,8 @@ public final class AgentlessDeviceCommand {
         @Override
         protected void run() throws IOException {
             if (newKey) {
-                confirmation.require("Replace the WireGuard key of the nodes that agentless devices connect to?"
-                        + " Each device is disconnected until you put the new public key in its configuration.");
+                confirmation.require("Replace the WireGuard key that all gateway nodes share? Each agentless device"
+                        + " is disconnected until you put the new public key in its configuration.");
             }
             ManagerResponse<GatewayList> gateways = nodes == null && host == null && port == null && !newKey
                     ? client.api().getGateways()

@@ -48,8 +48,8 @@ public final class ClusterTimeCommand {
             description = {
                 "Reset the time that the cluster uses to expire join tokens, so that it matches the managers' system"
                         + " clocks.",
-                "If this sets the time back, join tokens and node quarantines dated after the new time restart now"
-                        + " with their original duration. Requires the admin role."
+                "This command corrects the cluster's clock. Join tokens and node quarantines with a start time in the"
+                        + " future then start now and keep their duration. Requires the admin role."
             },
             footer = "  fabric time set")
     static final class SetCommand extends AbstractApiCommand {

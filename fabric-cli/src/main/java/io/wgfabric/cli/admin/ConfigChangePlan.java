@@ -88,7 +88,7 @@ final class ConfigChangePlan {
         return List.copyOf(notes);
     }
 
-    /** Returns the new access policy for testing in advance. Null if there is none or node tags must change. */
+    /** Returns the access policy that this plan will set. Null if there is none or node tags must change. */
     @Nullable AccessPolicy testablePolicy() {
         return testablePolicy;
     }

@@ -143,7 +143,7 @@ public final class DnsCommand {
                     .toList();
             DnsSettings.Upstream upstream = new DnsSettings.Upstream(domain, parsed);
             String message = parsed.isEmpty()
-                    ? "Nodes now resolve " + domain + " through their default DNS servers.\n"
+                    ? "Each node now uses its own default DNS servers to resolve " + domain + ".\n"
                     : "Nodes now resolve " + domain + " through " + String.join(", ", servers) + ".\n";
             printer.print(client.api().setDnsUpstream(upstream), dns -> message);
         }

@@ -122,7 +122,8 @@ public final class SigningKeyCommand {
             confirmation.require("Stop trusting everything signed by the old " + displayName(key) + " key?");
             printer.print(
                     client.api().retireSigningKey(key, current.oldest()),
-                    row -> "Only version " + row.used() + " of this signing key is trusted now.\n");
+                    row -> "Retired the old " + displayName(key) + " key. Only the new key (version " + row.used()
+                            + ") is trusted now.\n");
         }
     }
 

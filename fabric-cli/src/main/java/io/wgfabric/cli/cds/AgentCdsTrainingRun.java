@@ -34,7 +34,7 @@ import java.util.concurrent.TimeUnit;
  * its own process, so that the archive holds only what agents need. {@link CdsTrainingRun} starts its manager.
  */
 final class AgentCdsTrainingRun {
-    /** The packages whose classes must be loaded explicitly. The fake WireGuard backend does not use them. */
+    /** The packages to preload for the class data sharing archive. The fake WireGuard backend does not use them. */
     private static final List<String> TUNNEL_PACKAGES = List.of(
             "io/wgfabric/agent/backend",
             "io/wgfabric/agent/firewall",

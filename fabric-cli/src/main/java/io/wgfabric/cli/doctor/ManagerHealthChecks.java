@@ -159,10 +159,10 @@ final class ManagerHealthChecks {
             }
         }
         if (clusterLead.compareTo(ClusterClock.MAX_SKEW) > 0) {
-            String message = "the time recorded in the cluster state is " + formatSkew(clusterLead)
-                    + " ahead of the managers' system clocks; join tokens and other time limits do not expire"
-                    + " until those clocks catch up";
-            String remedy = "check the managers' system clocks; if they are correct, reset the recorded time"
+            String message = "the cluster's clock is " + formatSkew(clusterLead)
+                    + " ahead of the managers' system clocks and is paused until they catch up;"
+                    + " meanwhile, join tokens and other time limits do not expire";
+            String remedy = "check the managers' system clocks; if they are correct, reset the cluster's clock"
                     + " with 'fabric time set'";
             findings.add(failed("time", message, remedy));
         }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class NodeHealthChecks {
     private static final String CERTIFICATE_CHECK = "certificate";
 
-    /** The divisor of a certificate's lifetime that gives the warning threshold. Renewal is due with 1/3 left. */
+    /** Certificate renewal is overdue when less than 1/N of the lifetime remains. It is due at 1/3. */
     private static final int OVERDUE_DIVISOR = 4;
 
     /** WireGuard's overhead per packet over IPv4, in bytes: 20 for IPv4, 8 for UDP and 32 for WireGuard. */

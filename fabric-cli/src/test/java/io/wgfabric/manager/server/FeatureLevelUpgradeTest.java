@@ -130,7 +130,6 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
         assertTrue(text.contains("software is too old") && text.contains("'fold-space/3'"), text);
     }
 
-    /** Appends a committed entry with a command that only a newer version knows. */
     private static void appendUnknownCommand(Path raft, String owner) throws IOException {
         try (WriteAheadLog log = WriteAheadLog.open(raft, owner)) {
             PersistentRaftState restored = log.persistentState();

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /** Evaluates an access policy against a fixed set of nodes. Immutable. */
 public final class PolicyEvaluator {
     /**
-     * The maximum number of node groups in a policy preview. Nodes that match the same rules form one group (class),
-     * and more groups would take seconds to analyze.
+     * The maximum number of node equivalence classes to analyze. Nodes that match the same rules form one class. More
+     * classes would take seconds.
      */
     private static final int MAX_NODE_CLASSES = 2_000;
 

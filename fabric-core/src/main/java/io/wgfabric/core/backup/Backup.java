@@ -148,7 +148,7 @@ public final class Backup {
                     + " of cluster " + header.cluster() + ", but got " + sealer.fingerprint());
         }
         if (header.level() > FeatureLevels.LATEST) {
-            throw new BackupException("backup requires feature level (cluster protocol version) " + header.level()
+            throw new BackupException("backup is from a newer version: it requires feature level " + header.level()
                     + ", but this program supports only up to " + FeatureLevels.LATEST + "; install a newer version");
         }
         byte[] snapshot;

@@ -12,7 +12,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CompletionStage;
 
-/** Submits the commands of {@link LeaderController}. Failures are only logged, because a later tick retries. */
+/** Submits the Raft leader's maintenance commands. Failures are only logged, because a later tick retries. */
 final class CommandSubmitter {
     private static final Logger LOGGER = System.getLogger(CommandSubmitter.class.getName());
 

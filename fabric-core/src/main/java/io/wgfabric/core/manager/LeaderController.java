@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 
 /**
- * The control loop that runs on the Raft leader. It delegates each task to a separate controller.
+ * Runs periodic cluster maintenance on the Raft leader. Each task, such as key rotation, has its own controller.
  *
  * <p>Ticks are level-triggered and idempotent, so a new leader resumes where the old one stopped. Confined to the
  * thread that calls {@link #tick}.

@@ -82,7 +82,7 @@ public final class NetmapPublisher {
                 id -> new NetmapCache(state -> Optional.of(spokeNetmaps(state).of(id))));
     }
 
-    /** Keeps cached per-node netmaps only for current spoke nodes. Other nodes do not need their own netmap. */
+    /** Evicts the cached netmaps of nodes that are no longer spokes. Only spokes need their own netmap. */
     public void retain(FabricStateView view) {
         spokes.keySet().removeIf(node -> !HubAndSpokeNetmapFactory.isSpoke(view, node));
     }

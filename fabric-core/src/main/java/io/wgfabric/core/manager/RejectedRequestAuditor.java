@@ -29,7 +29,7 @@ public final class RejectedRequestAuditor {
     /** The maximum number of client addresses with their own rejection counter. The others share a counter. */
     private static final int MAX_SOURCES = 64;
 
-    /** The maximum size of the {@link #counts} map. Further rejections share one overflow counter. */
+    /** The maximum number of separate counters for rejected requests. Further rejections share an overflow counter. */
     private static final int MAX_KEYS = 128;
 
     /** The token bucket capacity for rate-limiting audit log writes. */
@@ -83,7 +83,7 @@ public final class RejectedRequestAuditor {
         return auditedByToken.getOrDefault(token, 0) < MAX_AUDITED_PER_TOKEN;
     }
 
-    /** Records that a rejected join request was written to the audit log. See {@link #shouldAudit}. */
+    /** Counts one audit log entry against a join token's limit. See {@link #shouldAudit}. */
     public synchronized void recordAudited(TokenId token) {
         auditedByToken.merge(token, 1, Integer::sum);
     }

@@ -67,8 +67,8 @@ public final class RouteFailoverPlanner {
     }
 
     /**
-     * Returns a node's instructions for route failover. They list the subnets and agentless clients to monitor; null if
-     * there are none. Clients are omitted without a Raft leader, because routes could not follow a reconnected client.
+     * Returns the subnets and agentless clients that a node must monitor for route failover. Null if there are none.
+     * Clients are omitted without a Raft leader, because routes could not follow a reconnected client.
      */
     public HeartbeatResponse.@Nullable MonitoringAssignment monitoringFor(Node node, boolean hasLeader) {
         List<Prefix> shared = node.routing().approved().stream()

@@ -30,7 +30,7 @@ public final class NetmapDriftDetector {
 
     private static final Logger LOGGER = System.getLogger(NetmapDriftDetector.class.getName());
 
-    /** The node that sent a heartbeat. {@code direct} is false if another manager relayed the heartbeat. */
+    /** The origin of a heartbeat. {@code direct} is false if another manager relayed the heartbeat. */
     private record ReportSource(NodeId node, boolean direct) {}
 
     /** A difference between a node's netmap and the expected one. It is reported once it has persisted. */

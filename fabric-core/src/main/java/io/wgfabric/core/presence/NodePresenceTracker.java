@@ -156,7 +156,6 @@ public final class NodePresenceTracker {
     private final Map<NodeId, DeviceSession> deviceSessions = new ConcurrentHashMap<>();
     private final TunnelStatusTable pairs;
 
-    /** The start of the wait for each node's first heartbeat. */
     private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
 
     private final InstantSource clock;

@@ -122,8 +122,8 @@ public final class FabricStateReplica implements Fabric {
     }
 
     /**
-     * Opens the replicated state while emulating an older release. Only commands up to feature level {@code
-     * supportedLevel} are supported.
+     * Opens a replica of the cluster state with a limit on the protocol version. Only commands up to feature level
+     * {@code supportedLevel} are supported, as in an older release.
      *
      * @throws io.wgfabric.core.log.ReplicatedLogException if the stored state has a higher level; the message explains
      *     the fix
@@ -147,7 +147,7 @@ public final class FabricStateReplica implements Fabric {
         return clock.clusterTime().filter(stateTime::isBefore).orElse(stateTime);
     }
 
-    /** Sets the listener for broadcasts from other managers. It must not block. Clock readings are filtered out. */
+    /** Sets the listener for datagrams from other managers. It must not block. Clock readings are filtered out. */
     public void onDatagram(BiConsumer<String, byte[]> listener) {
         datagramListener = listener;
     }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the commands for agentless WireGuard clients (devices) and the gateway nodes that serve them. */
 public final class AgentlessDeviceHandler {
-    /** The name of the secret that holds the gateways' shared private key. */
+    /** The name of the secret that stores the WireGuard private key for serving agentless clients. */
     public static final String GATEWAY_KEY_NAME = "gateway-key";
 
     private static final String SUBJECT = "gateways";

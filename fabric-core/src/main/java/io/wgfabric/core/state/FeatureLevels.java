@@ -33,8 +33,8 @@ public final class FeatureLevels {
     public static final int CLUSTER_TIME = 3;
 
     /**
-     * The feature level that enables checks against privilege escalation. From this level on, commands also cannot
-     * flood the administrative audit log.
+     * The cluster protocol version that adds checks against privilege escalation. From this version on, commands also
+     * cannot flood the administrative audit log.
      */
     public static final int PRIVILEGE_SEPARATION = 4;
 
@@ -51,12 +51,12 @@ public final class FeatureLevels {
     public static final int SITES = 7;
 
     /**
-     * The feature level that introduces tenants. They require the hub-and-spoke topology. This level
-     * also adds hub failover.
+     * The cluster protocol version that adds isolated groups of peers (tenants). They require the hub-and-spoke
+     * topology. This version also adds hub failover.
      */
     public static final int TENANTS = 8;
 
-    /** The feature level that enables the new wording of error and audit messages. They are replicated state. */
+    /** The cluster protocol version that rewords error and audit messages. Their text is replicated state. */
     public static final int REVISED_MESSAGES = 10;
 
     private FeatureLevels() {}

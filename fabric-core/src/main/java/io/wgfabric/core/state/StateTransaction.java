@@ -154,7 +154,6 @@ final class StateTransaction {
         events.add(new Event.NodeLeft(node.id()));
     }
 
-    /** Returns the nodes that joined with a token, as a persistent set. */
     static TreePSet<NodeId> joinedNodes(Token token) {
         return token.nodes() instanceof TreePSet<NodeId> persistent ? persistent : TreePSet.from(token.nodes());
     }

@@ -137,8 +137,8 @@ public record Heartbeat(
                     "heartbeat must contain at most " + MAX_PAIRS + " tunnel status reports");
         }
         if (open != null && open.length() > MAX_REASON_LENGTH) {
-            throw new IllegalArgumentException(
-                    "invalid heartbeat: field 'open' must be at most " + MAX_REASON_LENGTH + " characters long");
+            throw new IllegalArgumentException("invalid heartbeat: the reason for not enforcing the access policy"
+                    + " (field 'open') must be at most " + MAX_REASON_LENGTH + " characters long");
         }
         awaits = awaits == null ? null : List.copyOf(awaits);
         pairs = pairs == null ? null : List.copyOf(pairs);

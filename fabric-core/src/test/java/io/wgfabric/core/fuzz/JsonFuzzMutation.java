@@ -116,7 +116,6 @@ final class JsonFuzzMutation implements FuzzMutation {
         return RAW_VALUES[random.nextInt(RAW_VALUES.length)];
     }
 
-    /** Returns a slightly changed string, or a nearby number. */
     private static JsonNode perturb(Random random, JsonNode value) {
         if (value.canConvertToLong()) {
             return NODES.numberNode(value.asLong() + random.nextInt(5) - 2);

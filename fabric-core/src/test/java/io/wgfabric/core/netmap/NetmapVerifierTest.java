@@ -111,7 +111,7 @@ class NetmapVerifierTest {
         NetmapSigner foreignSigner = TestNetmaps.signer(
                 other, 1, CertificateAuthority.create(other, KeyPairs.generateP256(), TestNetmaps.NOW));
         assertRejected(
-                "altered or forged",
+                "altered, forged or signed with another key",
                 () -> verifier.applyDelta(current, foreignSigner.sign(foreign).line(), 1));
     }
 

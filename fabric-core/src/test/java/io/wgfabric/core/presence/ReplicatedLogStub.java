@@ -6,9 +6,6 @@ import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLog;
 import java.util.function.Consumer;
 
-/**
- * Creates in-memory replicated logs that capture their broadcasts. The datagrams go to the test instead of the network.
- */
 final class ReplicatedLogStub {
     private ReplicatedLogStub() {}
 

@@ -34,7 +34,7 @@ class LegacyMessageTemplatesTest {
     @ParameterizedTest
     @CsvSource({
         "1, 7655707a3a95612039cd223362a7c37b5b5def90f539280ef433c49ef95ed852",
-        "2, 8e62378bd61b441a5a2ce676064ad77cb8d389d07a8691a604ec0cda5a5971b3",
+        "2, 3c8c754fd78ce5e28cc2e3f07dcba670a3e851b54c5ea15a3acc85185a7f691e",
         "9, 9f30d370cf24787cc3821368516a7468b4fa7326276576eb1873649e892c540d"
     })
     void replayReproducesTheStateOfOlderVersions(int level, String digest) {
@@ -63,7 +63,7 @@ class LegacyMessageTemplatesTest {
                 Bytes.sha256(legacyText.getBytes(ISO_8859_1)).toString());
         String currentText = String.join("\n", LegacyMessageTemplates.TEMPLATES.keySet());
         assertEquals(
-                "8998a44121b5983ca65850704a9d0f355315a77eb277fb47f9f01598b9c731cb",
+                "8e62378bd61b441a5a2ce676064ad77cb8d389d07a8691a604ec0cda5a5971b3",
                 Bytes.sha256(currentText.getBytes(ISO_8859_1)).toString());
     }
 

@@ -9,7 +9,7 @@ final class KeepaliveMonitor {
     /** The time without inbound data after which a ping is sent. */
     private static final long IDLE_MILLIS = 1000;
 
-    /** The keepalive timeout divided by the pong delay. Other traffic often makes a delayed pong unnecessary. */
+    /** A keepalive reply is delayed by 1/N of the timeout. Other traffic often makes the reply unnecessary. */
     private static final int PONG_DELAY_DIVISOR = 4;
 
     enum Action {

@@ -402,7 +402,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         return localHandshake.bootstrapId();
     }
 
-    /** Sets the cluster's random ID. Also sends it to all connected members. Does nothing if it is already set. */
+    /** Sets the ID generated when the cluster was bootstrapped. Sends it to connected members. No-op if already set. */
     public synchronized void setBootstrapId(long bootstrapId) {
         if (localHandshake.bootstrapId() == 0 && bootstrapId != 0) {
             localHandshake = localHandshake.withBootstrapId(bootstrapId);

@@ -35,7 +35,6 @@ final class DiskLossVotingGuard {
 
     private long initialLeaderCommit;
     private long readmitSentAt = Long.MIN_VALUE / 2;
-    /** The log index of the no-op entry that this member requested from the leader. 0 if there is none. */
     private long tokenIndex;
 
     DiskLossVotingGuard(RaftCore core, boolean active, long token) {

@@ -33,10 +33,10 @@ final class FollowerProgress {
     long confirmedRound;
     /** The highest commit index sent to the follower. It never exceeds the index of the last entry sent. */
     long sentCommit;
-    /** The log index that the follower is waiting to see committed. The leader reports that commit at once. */
+    /** The log index whose commit must be reported to the follower immediately. */
     long awaitedIndex;
 
-    /** The log index of the last no-op entry that this follower requested. See {@link DiskLossVotingGuard}. */
+    /** The log index of the entry that restores this follower's vote after a disk loss. */
     long readmitIndex;
 
     SnapshotMeta snapshot = SnapshotMeta.NONE;

@@ -198,7 +198,6 @@ final class LogReplicator {
         }
     }
 
-    /** Records the time from sending a heartbeat until a quorum has responded. */
     private void measureRoundTrip(FollowerProgress peer) {
         if (timedRound > 0 && peer.confirmedRound >= timedRound) {
             SortedSet<String> responders = confirmedRound(timedRound);

@@ -219,8 +219,8 @@ public final class FabricRaftProtocol extends RAFT {
             byte[] buffer, int offset, int length, boolean internal, @Nullable Options options) {
         if (internal) {
             return CompletableFuture.failedFuture(new UnsupportedOperationException(
-                    "setAsync does not support internal=true; to change the Raft membership, "
-                            + "use addServer or removeServer"));
+                    "setAsync does not support Raft membership changes (internal=true);"
+                            + " use addServer or removeServer"));
         }
         return setAsync(buffer, offset, length, options);
     }

@@ -28,10 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogApplier implements Runnable {
     private static final System.Logger LOG = System.getLogger(LogApplier.class.getName());
-    /**
-     * The factor by which the Raft log may exceed its size threshold for snapshots. A new snapshot is postponed up to
-     * this limit while an older one is being sent.
-     */
+    /** The Raft log may grow to this multiple of its normal size limit while a snapshot is being sent. */
     private static final int MAX_DEFERRAL_FACTOR = 4;
 
     /** The maximum size of entries queued for applying. Only entries already in flight can exceed it. */

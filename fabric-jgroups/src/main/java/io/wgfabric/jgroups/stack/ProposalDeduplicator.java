@@ -4,8 +4,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Deduplicates the commands that followers forward to this leader. Duplicates occur because the network may repeat a
- * message and because followers resend commands that may have been lost. Thread-safe.
+ * Deduplicates the commands that followers forward to this leader. Each attempt is proposed only once. Duplicates
+ * occur because the network may repeat a message and because followers resend commands that may have been lost.
+ * Thread-safe.
  */
 final class ProposalDeduplicator {
     /**

@@ -37,7 +37,7 @@ public final class RaftProposalTracker {
      * a newer retry.
      */
     private static final int ATTEMPT_BITS = 12;
-    /** The number of bits dropped from the random initial request ID. This prevents request IDs from overflowing. */
+    /** The right shift that keeps the random first request ID small. This prevents request IDs from overflowing. */
     private static final int INITIAL_ID_SHIFT = 24;
 
     private static final long LAST_ATTEMPT = (1L << ATTEMPT_BITS) - 1;

@@ -51,8 +51,8 @@ public final class SnapshotStore {
     }
 
     /**
-     * Protects the latest snapshot from deletion. The protection lasts until the next call, even if newer snapshots are
-     * written.
+     * Protects a snapshot from deletion until the next call. It must be the latest or the pinned snapshot; any other
+     * value, or null, releases the pin.
      */
     public void pin(@Nullable SnapshotMeta meta) {
         pinned = meta == null ? null : find(meta);

@@ -96,7 +96,7 @@ public final class WriteAheadLog implements Closeable {
         }
     }
 
-    /** Returns the string {@code cluster/member}. It identifies the Raft member that a data directory belongs to. */
+    /** Returns the ID of the Raft member that owns a data directory. The format is {@code cluster/member}. */
     public static String owner(String cluster, String self) {
         return cluster + "/" + self;
     }

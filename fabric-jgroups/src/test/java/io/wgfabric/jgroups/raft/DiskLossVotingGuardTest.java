@@ -73,8 +73,8 @@ class DiskLossVotingGuardTest {
     }
 
     /**
-     * Tests that a member does not reject a proposal after losing its disk. It may have been the leader in the
-     * proposal's term and appended the command.
+     * Tests that a member with a wiped disk does not report a forwarded command as rejected. It may have been the
+     * leader in the proposal's term and appended the command.
      */
     @Test
     void doesNotRejectProposalForTermItMayHaveLed() {

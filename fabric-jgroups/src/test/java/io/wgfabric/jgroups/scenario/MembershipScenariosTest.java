@@ -64,9 +64,9 @@ class MembershipScenariosTest extends RaftScenarioTestBase {
     }
 
     /**
-     * Tests that a new member breaks an election deadlock. D has the most recent log but is not a voter according to
-     * it. A cannot be elected without D, and B lacks entries that A has, so D must lead briefly. Section 4.2.2
-     * describes the same for a leader that is being removed.
+     * Tests that a newly added member becomes leader when no other member can. D has the most recent log but is not a
+     * voter according to it. A cannot be elected without D, and B lacks entries that A has, so D must lead briefly.
+     * Section 4.2.2 describes the same for a leader that is being removed.
      */
     @Test
     void newMemberWithMostRecentLogUnblocksElection() {

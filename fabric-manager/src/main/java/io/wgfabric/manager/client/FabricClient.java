@@ -132,8 +132,8 @@ public final class FabricClient {
     }
 
     /**
-     * Returns a client that calls the listener after each read that no quorum confirmed. Such a read may be stale. The
-     * new client shares this client's connections.
+     * Returns a client that calls the listener after each possibly stale read. A read may be stale unless a quorum
+     * confirms it. The new client shares this client's connections.
      */
     public FabricClient withStaleListener(Runnable listener) {
         return new FabricClient(transport, managersListener, listener);
@@ -417,7 +417,7 @@ public final class FabricClient {
         return call("DELETE", "/v1/identity-provider", null, IdentityProviderResponse.class);
     }
 
-    /** Returns the caller's name and role, and the identity provider with which users can sign in. */
+    /** Returns the cluster's single sign-on settings. The response also includes the caller's name and role. */
     public ManagerResponse<SignInOptions> getSignInOptions() {
         return get("/v1/sign-in", SignInOptions.class);
     }
@@ -465,7 +465,7 @@ public final class FabricClient {
         return get("/v1/audit" + query, AuditPage.class);
     }
 
-    /** Opens an encrypted backup of the latest state. The caller must close the stream. Admins only. */
+    /** Downloads an encrypted backup of the latest cluster state. The caller must close the stream. Admins only. */
     public InputStream openBackup() {
         try {
             return transport.get().openStream("/v1/backup");

@@ -86,7 +86,8 @@ final class AgentlessDeviceResource {
                     .orElseThrow(() -> new ProblemDetailsException(
                             403,
                             CommandRejection.Reason.NOT_ALLOWED,
-                            "cannot fetch the gateway keys: this node is not a gateway for WireGuard clients"));
+                            "this node is not a gateway for agentless devices, so it may not fetch"
+                                    + " the WireGuard keys for their tunnels"));
             exchange.sendJson(200, keys);
         } catch (CryptoException e) {
             throw NodeResource.secretsUnavailable();

@@ -77,7 +77,7 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.fabric().log().rejectedMessageCount());
         gauge(
                 "fabric.audit.rejections.pending",
-                "Number of audit log entries about rejected requests that are not yet written",
+                "Number of rejected-request summaries waiting to be written to the audit log",
                 c -> c.refusals().pendingCount());
         counter(
                 "fabric.netmap.drifts",

@@ -340,8 +340,8 @@ final class RestRouteTable {
                                 + " secrets) and re-encrypts the secrets with it.")
                         .returns(ApiResponses.SealingKeyRotationResponse.class),
                 route(POST, "/v1/time", status::setTime, ADMIN)
-                        .withSummary("Resets the timestamp of the cluster state to the current time."
-                                + " Use this if a wrong system clock has moved it into the future.")
+                        .withSummary("Resets the cluster's clock, which decides when join tokens expire, to the"
+                                + " current time. Use this if a wrong system clock has moved it into the future.")
                         .returns(ApiResponses.SetTimeResponse.class),
                 route(POST, "/v1/operators", operators::create, ADMIN, MANAGER)
                         .withSummary("Creates an API credential for a person or program."

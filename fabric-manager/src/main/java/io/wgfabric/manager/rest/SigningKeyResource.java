@@ -49,8 +49,8 @@ final class SigningKeyResource {
         SigningKeyType key = parseKey(exchange);
         Integer generation = exchange.parseBody(RetireKeyRequest.class).generation();
         if (generation == null) {
-            throw invalid("field 'generation' is required: it is the version of the signing key to retire;"
-                    + " use the value of 'oldest' from GET /v1/signing-keys");
+            throw invalid("field 'generation' is required: set it to the number of the key to retire,"
+                    + " which GET /v1/signing-keys lists as 'oldest'");
         }
         respond(exchange, key, context.signing().retire(exchange.actor(), exchange.requestId(), key, generation));
     }

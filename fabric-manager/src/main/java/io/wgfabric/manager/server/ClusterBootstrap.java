@@ -22,9 +22,9 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * Generates the keys, first manager and first admin credential of a new cluster. The replicated log accepts only
- * managers with a certificate, so the certificate must exist first. The bootstrap command is therefore first applied to
- * an in-memory log, from which the keys are taken.
+ * Generates the initial keys and credentials of a new cluster. The replicated log accepts only managers with a
+ * certificate, so the first manager's certificate must already exist. The bootstrap command is therefore first applied
+ * to an in-memory log, from which the keys are taken.
  */
 final class ClusterBootstrap {
     private static final Actor ACTOR = Actor.system("init");

@@ -281,7 +281,7 @@ public final class DataDirectory implements AutoCloseable {
         write(SETTINGS, settings);
     }
 
-    /** Records that setup created a key file. A failed setup deletes the file, even outside this directory. */
+    /** Marks a new encryption key file for deletion if manager setup fails. It may be outside this directory. */
     public void markKeyFileCreated(Path file) {
         createdKeyFile = file;
     }

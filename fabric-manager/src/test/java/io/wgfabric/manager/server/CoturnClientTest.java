@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests the STUN server against the client (RFC 5389) in Debian's {@code coturn} package. */
+/** Tests that coturn's STUN client (RFC 5389) works with the manager's STUN server. */
 @Timeout(60)
 @Tag("interop")
 class CoturnClientTest {

@@ -79,7 +79,6 @@ class AuthorizationMatrixTest {
                 "permissions.txt has rows for routes that do not exist");
     }
 
-    /** Tests that the authorization table has a privilege escalation note for every write endpoint. */
     @Test
     void everyWriteRouteDocumentsPrivilegeEscalation() {
         for (String line : TABLE.subList(1, TABLE.size())) {

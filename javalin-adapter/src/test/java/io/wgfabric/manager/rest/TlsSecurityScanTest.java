@@ -29,7 +29,7 @@ class TlsSecurityScanTest {
     /** Matches a row in the documented table of {@code testssl.sh} findings that are accepted as harmless. */
     private static final Pattern ACCEPTED_FINDING_ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\| \\S.*\\|$");
 
-    /** The ID of a {@code testssl.sh} warning about the tool's own installation. It does not concern the server. */
+    /** The ID of a {@code testssl.sh} finding to ignore. It concerns the scanner's installation, not the server. */
     private static final String SCANNER_FINDING = "engine_problem";
 
     /** The maximum number of TLS scan attempts. A scan is repeated if any of its connections failed. */

@@ -20,7 +20,7 @@ public record NetmapVersion(long epoch, long revision, String signer) {
     private static final String EPOCH_FIELD = "\"epoch\":";
     private static final String REVISION_FIELD = "\"revision\":";
 
-    /** The length of the netmap prefix that is searched for the version. In Base64 characters, so a multiple of 4. */
+    /** The number of leading Base64 characters to decode when reading a netmap's version. A multiple of 4. */
     private static final int PREFIX_LENGTH = 400;
 
     static NetmapVersion of(SignedNetmap signed) {

@@ -43,7 +43,7 @@ final class SharedHttp2Client implements AutoCloseable {
         }
     }
 
-    /** A TLS context factory that does not warn about disabled hostname verification. Members do not use that check. */
+    /** Suppresses Jetty's warning about disabled TLS hostname verification. Members do not use that check. */
     private static final class NoHostnameCheckSslContextFactory extends SslContextFactory.Client {
         @Override
         protected void checkConfiguration() {}

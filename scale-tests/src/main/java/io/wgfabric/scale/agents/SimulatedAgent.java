@@ -111,7 +111,7 @@ final class SimulatedAgent {
                 this::checkTimeout, period, TIMEOUT_CHECK_MILLIS, TimeUnit.MILLISECONDS));
     }
 
-    /** Starts watching for a netmap update that contains {@code text} in its JSON. Discards any earlier match. */
+    /** Sets the text to look for in netmap updates. A match records its arrival time. Clears any earlier match. */
     synchronized void expect(String text) {
         expectedText = text;
         receivedAtNanos = null;

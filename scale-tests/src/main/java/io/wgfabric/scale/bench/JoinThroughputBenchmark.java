@@ -56,8 +56,8 @@ public final class JoinThroughputBenchmark {
             runner.measure(BenchmarkRun.intOption("rounds", 3), seconds, BenchmarkRun.intOption("warmup", 6));
             run.printTable(runner.table("ops", List.of(ETCD)));
             BenchmarkRun.print(
-                    "Each value is the median of all rounds. In a round, the compared systems take 2 s turns"
-                            + " until each has run for %d s."
+                    "Each value is the median of all rounds. Each system runs for %d s per round;"
+                            + " the systems alternate every 2 s."
                             + " Writes use fsync, and members use mutual TLS. %s",
                     seconds, run.describeMachine());
             runner.writeResults(seconds);

@@ -225,7 +225,6 @@ public final class ManagerFootprintBenchmark {
         return new CompletableFuture<>().completeOnTimeout(null, duration.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Measures the maximum command latency until the future completes. Commands are submitted one at a time. */
     private double maxCommandLatencyMillis(EmbeddedFabric fabric, CompletableFuture<?> until) {
         long maxNanos = 0;
         while (!until.isDone()) {

@@ -91,7 +91,7 @@ final class PacketLossTestHarness {
         String describe() {
             String stalls = String.format(
                     Locale.ROOT,
-                    "Longest TCP stall: %.0f ms during the tested action, %.0f ms without it%n",
+                    "Longest TCP stall: %.0f ms during the test, %.0f ms during the undisturbed control period%n",
                     stallMillis,
                     controlStallMillis);
             return UdpTrafficDriver.table(flows) + stalls

@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class RunbookTest {
     private static final boolean UPDATE_DOCUMENT = Boolean.getBoolean("runbook.write");
 
-    /** The hosts to power off at the start of a section, keyed by section heading. */
     private static final Map<String, List<String>> HOSTS_TO_CRASH = Map.ofEntries(
             Map.entry("Replace a dead manager", List.of("m3")),
             Map.entry("Lose the majority", List.of("m1", "m2")),

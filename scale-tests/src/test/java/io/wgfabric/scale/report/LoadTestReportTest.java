@@ -91,10 +91,7 @@ class LoadTestReportTest {
         assertTrue(histogram.contains("Total count    =         1000"), histogram);
     }
 
-    /**
-     * Hides rounding differences in table cells. The histogram keeps three significant digits, so the last one may be
-     * off by one.
-     */
+    /** Replaces "1.00 s" with "1 s". The histogram's third significant digit may be off by one. */
     private static List<String> normalizeRounding(List<String> cells) {
         return cells.stream().map(cell -> cell.equals("1.00 s") ? "1 s" : cell).toList();
     }

@@ -35,7 +35,7 @@ public final class ContainerNetwork extends TestNetwork {
         closeOnShutdown();
     }
 
-    /** Creates a container network for the images with the given tag. Throws if Docker or an image is missing. */
+    /** Creates a Docker test network. The tag selects the images. Throws if Docker or an image is missing. */
     public static TestNetwork open(
             String tag, ContainerPrivilege privilege, Path logDirectory, Consumer<String> progress) {
         unavailableReason(tag).ifPresent(reason -> {

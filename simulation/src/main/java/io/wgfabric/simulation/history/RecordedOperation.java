@@ -22,7 +22,7 @@ public record RecordedOperation<I, O>(
 
     public RecordedOperation {
         if (returned < invoked) {
-            throw new IllegalArgumentException("return time must not be before invocation time");
+            throw new IllegalArgumentException("a recorded operation cannot return before it was invoked");
         }
         if ((returned == NEVER) != (output == null)) {
             throw new IllegalArgumentException("operation must have an output if and only if it returned");

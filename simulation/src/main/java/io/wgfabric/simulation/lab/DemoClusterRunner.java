@@ -101,7 +101,7 @@ final class DemoClusterRunner {
             scenarios.rotateKeysAndRevokeToken();
             if (!useDocker) {
                 PrivateKeyLeakCheck leakCheck = new PrivateKeyLeakCheck(report);
-                report.runStep(console, "8 Scan for leaked private keys", () -> leakCheck.check(fabric.nodes()));
+                report.runStep(console, "8. Scan for leaked private keys", () -> leakCheck.check(fabric.nodes()));
             }
             rows.addAll(scenarios.nodeRows());
         } catch (TestClusterException e) {

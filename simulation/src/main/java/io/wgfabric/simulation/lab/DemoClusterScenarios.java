@@ -85,25 +85,25 @@ public final class DemoClusterScenarios {
 
     /** Bootstraps the cluster, then joins the other managers and at least two peers with tokens. */
     public void bootstrapAndJoin(int managers, int peers) {
-        step("1 Bootstrap the first manager", () -> {
+        step("1. Bootstrap the first manager", () -> {
             FabricNode manager = addManager(null);
             return manager + " is listening on " + fabric.manager().address();
         });
-        step("2 Create join tokens", () -> {
+        step("2. Create join tokens", () -> {
             tokens.put(Role.MGMT, fabric.createToken(Role.MGMT, managers));
             tokens.put(Role.PEER, fabric.createToken(Role.PEER, peers));
             return "created a manager token and a token for " + peers + " peers";
         });
         if (managers > 1) {
             step(
-                    "3 Join the remaining managers",
+                    "3. Join the remaining managers",
                     () -> Stream.generate(() -> addManager(token(Role.MGMT)))
                             .limit(managers - 1)
                             .map(node -> node + " " + Durations.format(joinTimes.getOrDefault(node, Duration.ZERO)))
                             .collect(Collectors.joining(", ")));
         }
-        step("4 Join the peers", () -> recordJoinTimes(fabric.addPeers(peers, token(Role.PEER))));
-        step("  Reject invalid join tokens", () -> {
+        step("4. Join the peers", () -> recordJoinTimes(fabric.addPeers(peers, token(Role.PEER))));
+        step("   Reject invalid join tokens", () -> {
             expectJoinRejected("an exhausted token", token(Role.PEER), "usage limit");
             expectJoinRejected("a token for the wrong role", token(Role.MGMT), "role");
             JsonNode tokenList = fabric.runCliJson("token", "list");
@@ -113,11 +113,11 @@ public final class DemoClusterScenarios {
             return report.check(
                     "Each join consumes one token use",
                     passed,
-                    "manager and peer tokens were used " + useCounts + " times; expected "
-                            + List.of(managers - 1, peers));
+                    "manager token uses: " + useCounts.get(0) + " (expected " + (managers - 1) + "); peer token uses: "
+                            + useCounts.get(1) + " (expected " + peers + ")");
         });
         checkFullMesh("Full mesh after the joins");
-        step("  Check WireGuard handshakes", this::checkHandshakes);
+        step("   Check WireGuard handshakes", this::checkHandshakes);
     }
 
     private FabricNode addManager(@Nullable JoinToken token) {
@@ -143,7 +143,7 @@ public final class DemoClusterScenarios {
         boolean keepsQuorum = fabric.managers().size() >= MIN_FAULT_TOLERANT_MANAGERS;
         PingStats pingStats = startTraffic(fabric.peers().get(0), fabric.peers().get(1))
                 .measureDuring(() -> {
-                    step("5 Kill the leader under traffic", () -> {
+                    step("5. Kill the leader under traffic", () -> {
                         leader.kill();
                         killedLeader = leader;
                         return "sent SIGKILL to leader " + leader;
@@ -154,34 +154,36 @@ public final class DemoClusterScenarios {
                     }
                 });
         step(
-                "  Measure packet loss during failover",
+                "   Measure packet loss during failover",
                 () -> report.check(
                         "No packet loss during leader failover", pingStats.lost() == 0, pingStats.toString()));
         step(
-                "  Restart the killed manager",
+                "   Restart the killed manager",
                 () -> leader + " was ready after " + Durations.format(Durations.measure(leader::restart)));
         if (!keepsQuorum) {
             joinAfterFailover();
         }
         checkedStep(
-                "  Wait for the manager to catch up", "All managers have the same state", fabric::awaitConsistentState);
+                "   Wait for the manager to catch up",
+                "All managers have the same state",
+                fabric::awaitConsistentState);
         checkFullMesh("Full mesh after the manager restarts");
     }
 
     private void joinAfterFailover() {
-        checkedStep("  Create another join token", "Cluster accepts writes after failover", () -> {
+        checkedStep("   Create another join token", "Cluster accepts writes after failover", () -> {
             Duration elapsed = Durations.measure(() -> tokens.put(Role.PEER, fabric.createToken(Role.PEER, 2)));
             return Durations.format(elapsed) + " via " + fabric.manager();
         });
         checkedStep(
-                "  Join another peer",
+                "   Join another peer",
                 "New peer joins after failover",
                 () -> recordJoinTimes(fabric.addPeers(1, token(Role.PEER))));
     }
 
     /** Adds peers until the cluster has the given number. */
     public void scaleOut(int peers) {
-        step("  Join more peers", () -> {
+        step("   Join more peers", () -> {
             int missing = peers - fabric.peers().size();
             String times = recordJoinTimes(fabric.addPeers(missing));
             boolean allRunning =
@@ -197,7 +199,7 @@ public final class DemoClusterScenarios {
      */
     public void rotateKeysAndRevokeToken() {
         FabricNode peer = fabric.peers().get(0);
-        step("6 Rotate keys of " + peer + " under traffic", () -> {
+        step("6. Rotate keys of " + peer + " under traffic", () -> {
             Set<String> oldKeys = fabric.publicKeys(peer);
             PingStats pingStats =
                     startTraffic(peer, fabric.peers().get(1)).measureDuring(() -> fabric.rotateKeys(peer));
@@ -213,8 +215,8 @@ public final class DemoClusterScenarios {
             return report.check("No packet loss during key rotation of " + peer, pingStats.lost() == 0, details);
         });
         JoinToken token = token(Role.PEER);
-        step("7 Run CLI commands on a follower", () -> checkFollowerOperations(token));
-        step("  Reject a revoked token", () -> {
+        step("7. Run CLI commands on a follower", () -> checkFollowerOperations(token));
+        step("   Reject a revoked token", () -> {
             String output = expectJoinRejected("a revoked token", token, "was revoked");
             int uses = useCount(fabric.runCliJson("token", "list"), token);
             boolean unchanged = uses == 1 && listsAllNodes(fabric.manager());
@@ -253,7 +255,7 @@ public final class DemoClusterScenarios {
      * machine.
      */
     private String expectJoinRejected(String description, JoinToken token, String reason) {
-        String name = "Join with " + description + " is rejected";
+        String name = "Expected the join with " + description + " to be rejected";
         try {
             FabricNode joined = fabric.addPeer(token, List.of());
             return report.check(name, false, "Expected the join to be rejected, but " + joined + " joined the cluster");
@@ -306,7 +308,7 @@ public final class DemoClusterScenarios {
     }
 
     private void checkFullMesh(String checkName) {
-        step("  Ping between all nodes", () -> {
+        step("   Ping between all nodes", () -> {
             MeshReachability mesh = fabric.awaitMesh();
             String details =
                     "checked the interface addresses of " + mesh.nodes().size() + " nodes";

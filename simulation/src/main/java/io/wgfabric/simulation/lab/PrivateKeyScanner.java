@@ -28,7 +28,7 @@ final class PrivateKeyScanner {
     /** A lookup table of the first two bytes of every secret. It lets a scan skip most positions quickly. */
     private final boolean[] firstPairs = new boolean[1 << (8 * PREFIX_BYTES)];
 
-    /** A lookup table of the third and fourth bytes of every secret. Leading zeros alone match most of memory. */
+    /** A second filter that speeds up the scan. It checks bytes 3 and 4, as leading zeros match most of memory. */
     private final boolean[] secondPairs = new boolean[firstPairs.length];
 
     private int maxSecretLength;

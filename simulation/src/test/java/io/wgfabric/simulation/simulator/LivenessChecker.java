@@ -39,10 +39,6 @@ final class LivenessChecker {
         scheduler = new RoundRobinScheduler(cluster, random);
     }
 
-    /**
-     * Runs the cluster until a command commits. If {@code checkStability} is set, then checks that the leader is
-     * stable.
-     */
     void check(boolean checkStability) {
         cluster.members().forEach(member -> member.setClockAccurate(true));
         long startMillis = cluster.now();

@@ -134,7 +134,6 @@ final class RaftSafetyChecker {
         return lastConfigIndex;
     }
 
-    /** Checks that a member commits only entries that a leader has already committed. The terms must match too. */
     void checkCommitIndex(String member, RaftCore core, long from) {
         check(
                 core.commitIndex() <= commitIndex(),

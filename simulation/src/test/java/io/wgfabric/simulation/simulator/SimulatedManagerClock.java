@@ -20,7 +20,7 @@ import java.time.temporal.ChronoUnit;
  */
 final class SimulatedManagerClock {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
-    /** The interval between time broadcasts. It is shorter than in production because a run simulates only seconds. */
+    /** How often a manager broadcasts its clock reading. Shorter than in production, as runs last only seconds. */
     private static final long BROADCAST_INTERVAL_MILLIS = 100;
 
     private final SimulatedCluster cluster;

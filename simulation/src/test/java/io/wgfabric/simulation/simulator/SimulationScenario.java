@@ -8,7 +8,7 @@ import java.util.SplittableRandom;
 /** The complete input of a simulation run, generated from one seed before the run starts. */
 public record SimulationScenario(long seed, SimulationProfile profile, List<SimulationAction> actions) {
 
-    /** The interval between seeds that simulate the real state machine and agents. Other seeds test Raft alone. */
+    /** One in this many simulation runs includes the real state machine and agents. The others test Raft alone. */
     public static final int FULL_STACK_ONE_IN = 10;
 
     public static final int DEFAULT_ACTION_COUNT = 500;

@@ -339,7 +339,7 @@ public record AddressAllocator(
         return hold != null && token.equals(hold.token()) ? endCoolDown(address) : this;
     }
 
-    /** Reserves an address for a name. The caller must have checked that this is allowed. */
+    /** Reserves an IP address for the node with the given name. The caller must have checked that this is allowed. */
     public AddressAllocator reserve(Address address, NodeName name, Instant now) {
         return new AddressAllocator(
                 pools,

@@ -34,7 +34,7 @@ public record CommandEnvelope(
      */
     public static final Instant MAX_TIME = Instant.parse("2200-01-01T00:00:00Z");
 
-    /** The highest accepted value of the cluster's uptime clock. That clock can start as late as {@link #MAX_TIME}. */
+    /** The upper limit for a command's uptime timestamp. Uptime can start counting as late as {@link #MAX_TIME}. */
     private static final Instant MAX_UPTIME = Instant.parse("2400-01-01T00:00:00Z");
 
     public CommandEnvelope {

@@ -101,8 +101,8 @@ public final class OpenApiGenerator {
             addParameter(parameters, query.name(), "query", query.type(), query.description());
         }
         if (route.input().usesIdempotencyKey()) {
-            String description = "Identifies this change. A retry with the same key returns the original"
-                    + " response; reusing the key for a different change is rejected.";
+            String description = "A unique key that makes the request safe to retry. A retry with the same key returns"
+                    + " the original response; a different request with that key is rejected.";
             addParameter(parameters, "Idempotency-Key", "header", String.class, description);
         }
         if (route.input().body() != null) {

@@ -49,7 +49,7 @@ public sealed interface ApiCallerIdentity {
             implements ApiCallerIdentity {
         @Override
         public Actor actor() {
-            throw new IllegalStateException("removed node cannot submit commands");
+            throw new IllegalStateException("node " + node + " was removed and cannot change the cluster state");
         }
     }
 

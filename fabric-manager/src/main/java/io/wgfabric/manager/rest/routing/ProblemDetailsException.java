@@ -39,7 +39,7 @@ public final class ProblemDetailsException extends RuntimeException {
         return new ProblemDetailsException(503, ApiProblemType.OVERLOADED, detail);
     }
 
-    /** Runs a parser and returns its result. An {@link IllegalArgumentException} becomes an invalid request error. */
+    /** Parses request input with the given function. An {@link IllegalArgumentException} becomes an HTTP 400 error. */
     public static <T> T validated(Supplier<T> parser) {
         try {
             return parser.get();

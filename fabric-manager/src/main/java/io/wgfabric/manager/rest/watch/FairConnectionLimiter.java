@@ -20,7 +20,7 @@ public final class FairConnectionLimiter<T> {
     private int size;
 
     /**
-     * Creates an empty limiter.
+     * Creates a connection limiter.
      *
      * @param alwaysEvict whether to evict the oldest connection, or else reject the new one, if every owner has just
      *     one

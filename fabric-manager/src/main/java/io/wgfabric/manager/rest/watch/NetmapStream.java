@@ -42,7 +42,7 @@ public final class NetmapStream {
     private volatile NetmapUpdate.WatchPosition position;
     private @Nullable ByteBuffer pendingLine;
 
-    /** The first message to send if the node is already up to date. Null once anything has been sent. */
+    /** The message that opens the stream if no update is pending. Null once anything has been sent. */
     private @Nullable ByteBuffer initialLine;
 
     private @Nullable ByteBuffer current;
