@@ -89,7 +89,7 @@ public final class Agent implements AutoCloseable {
     public static Agent start(NodeStore store, List<String> preferredManagers) throws IOException {
         String interfaceName = store.identity().interfaceName();
         if (interfaceName == null) {
-            throw new IOException("cannot start the agent: this node was set up without a WireGuard interface");
+            throw new IOException("cannot start the agent: WireGuard is disabled on this node (see --no-tunnel)");
         }
         var tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
         return start(store, preferredManagers, tunnel);

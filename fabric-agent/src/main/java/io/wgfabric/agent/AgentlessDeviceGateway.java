@@ -93,8 +93,7 @@ final class AgentlessDeviceGateway {
             // The stored keys let a gateway start while no manager is reachable.
             keys = directory.read(NodeDataFileName.GATEWAY_KEYS, GatewayKeys.class);
         } catch (IOException e) {
-            String message = "Cannot read the stored WireGuard keys of this gateway;"
-                    + " they must be fetched from a manager: {0}";
+            String message = "Cannot read the cached WireGuard keys for agentless devices; will ask a manager: {0}";
             LOGGER.log(Level.DEBUG, message, e.getMessage());
         }
     }
@@ -108,8 +107,7 @@ final class AgentlessDeviceGateway {
         try {
             action.run();
         } catch (IOException | NetworkConfigException e) {
-            String message =
-                    "This gateway node cannot serve its devices (agentless WireGuard clients): " + e.getMessage();
+            String message = "Cannot configure WireGuard for agentless devices: " + e.getMessage();
             LOGGER.log(message.equals(lastError) ? Level.DEBUG : Level.ERROR, message);
             lastError = message;
         }

@@ -53,8 +53,8 @@ public final class ExitNodeSelector {
         }
         boolean hub = netmap.member(self).map(Member::isHub).orElse(false);
         if (netmap.isHubAndSpoke() && !hub && !exit.isHub()) {
-            throw new IOException("node " + exit.name() + " is reachable only through a hub, but an exit node needs a"
-                    + " direct path; choose a hub as the exit node");
+            throw new IOException(
+                    "node " + exit.name() + " cannot be the exit node because it is not a hub; choose a hub");
         }
     }
 
@@ -87,8 +87,8 @@ public final class ExitNodeSelector {
         }
         Netmap netmap = LocalNodeStatus.netmap(store, identity);
         Member self = netmap.member(identity.node())
-                .orElseThrow(() -> new IOException("this node is missing from its own netmap, the configuration sent"
-                        + " by the managers; check its membership with 'fabric node list'"));
+                .orElseThrow(
+                        () -> new IOException("this node is not listed as a cluster member; check 'fabric node list'"));
         RouteConfigFactory routing = new RouteConfigFactory(store);
         LocalNetworkMonitor networks = new LocalNetworkMonitor(interfaceName);
         networks.refresh(netmap.pools());

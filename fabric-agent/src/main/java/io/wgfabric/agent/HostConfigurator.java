@@ -143,12 +143,12 @@ final class HostConfigurator implements ReconcileLoop.Host {
         ForwardingConfigurator.Config allowed = requested.restrictTo(advertised);
         if (!allowed.equals(requested) && !requested.equals(lastRestricted)) {
             boolean relayingDenied = requested.relays() && !allowed.relays();
+            List<Prefix> denied = new ArrayList<>(requested.localSubnets());
+            denied.removeAll(allowed.localSubnets());
             String message = relayingDenied
-                    ? "Not relaying traffic between other nodes: this host has not offered to be a hub;"
-                            + " to offer, run 'fabric peer advertise-routes hub' (also list any subnets it advertises)"
-                    : "Not forwarding some of the traffic to " + requested.localSubnets()
-                            + ": this host forwards only to the routes that it advertises, currently "
-                            + settings.advertisedRoutes() + "; add routes with 'fabric peer advertise-routes'";
+                    ? "Not relaying traffic for other nodes; to allow it, add 'hub' to the list"
+                            + " given to 'fabric peer advertise-routes'"
+                    : "Not forwarding to unadvertised subnets " + denied + "; see 'fabric peer advertise-routes'";
             LOGGER.log(Level.WARNING, message);
         }
         lastRestricted = allowed.equals(requested) ? null : requested;

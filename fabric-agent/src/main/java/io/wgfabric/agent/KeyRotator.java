@@ -92,10 +92,7 @@ final class KeyRotator {
      */
     void rotateIfKeysMissing(@Nullable Member self) {
         if (self != null && DesiredStateFactory.isMissingKeys(self, keys)) {
-            LOGGER.log(
-                    Level.WARNING,
-                    "This node lacks the private key for a WireGuard public key that the managers list for it;"
-                            + " requesting a key rotation");
+            LOGGER.log(Level.WARNING, "A WireGuard private key of this node is missing; requesting a key rotation");
             client.call("POST", "/v1/nodes/" + self.id() + "/rotate", null, Void.class);
         }
     }

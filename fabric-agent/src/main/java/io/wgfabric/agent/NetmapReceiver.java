@@ -56,7 +56,7 @@ final class NetmapReceiver implements AutoCloseable {
         try {
             NetmapVerifier.RestoreResult result = netmapStore.restore(stored);
             if (result.error() != null) {
-                String message = "Stored netmap is corrupt; using only the part before the corruption: {0}";
+                String message = "A stored netmap update is corrupt; using the last valid netmap: {0}";
                 LOGGER.log(Level.WARNING, message, result.error());
             }
             Netmap restored = result.verified().netmap();
@@ -197,9 +197,8 @@ final class NetmapReceiver implements AutoCloseable {
         @Override
         public boolean onRejected(String slug, String message, StateVersion asOf) {
             if (asOf.isBefore(netmapStore.latestVersion())) {
-                String format = "Ignoring an error that may be obsolete, because the manager that sent it is lagging"
-                        + " (it is at {0}; this node has already seen {1}): {2}";
-                LOGGER.log(Level.INFO, format, asOf, netmapStore.latestVersion(), message);
+                LOGGER.log(
+                        Level.INFO, "Ignoring an error from a manager whose cluster state is outdated: {0}", message);
                 return false;
             }
             if (slug.equals(ApiProblemType.NODE_REMOVED.slug())) {

@@ -320,10 +320,8 @@ final class StatusReporter {
             String body = client.callOnce(manager, "POST", HEARTBEAT_PATH, heartbeat, String.class, RESPONSE_TIMEOUT);
             var unused = handleResponse(manager, body);
         } catch (ControlPlaneException e) {
-            LOGGER.log(
-                    Level.DEBUG,
-                    "Failed to ask a second manager which public address and port it sees for this node: {0}",
-                    e.getMessage());
+            String message = "Failed to discover the public address of this node through manager {0}: {1}";
+            LOGGER.log(Level.DEBUG, message, manager, e.getMessage());
         }
     }
 

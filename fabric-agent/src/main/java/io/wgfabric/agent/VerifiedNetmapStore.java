@@ -162,10 +162,8 @@ public final class VerifiedNetmapStore {
 
     private void requireNotOlder(StateVersion received) {
         if (received.epoch() < latestVersion.epoch()) {
-            throw new CryptoException(
-                    "received cluster state from before a disaster recovery (its version is " + received
-                            + ", but the cluster is now in epoch " + latestVersion.epoch()
-                            + "); stop the managers that were left out of the recovery");
+            throw new CryptoException("rejected cluster state from before a disaster recovery (" + received
+                    + "); stop the managers that were left out of the recovery");
         }
         if (received.isBefore(latestVersion)) {
             throw new CryptoException("rejected outdated cluster state: version " + received + " is older than "

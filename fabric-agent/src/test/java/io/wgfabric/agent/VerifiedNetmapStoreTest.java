@@ -95,8 +95,7 @@ class VerifiedNetmapStoreTest {
         VerifiedNetmapStore netmapStore = netmapStore();
         netmapStore.accept(netmap(2, 40));
 
-        String message = "before a disaster recovery (its version is revision 5000 of epoch 1,"
-                + " but the cluster is now in epoch 2)";
+        String message = "before a disaster recovery (revision 5000 of epoch 1)";
         assertFailsWith(CryptoException.class, message, () -> netmapStore.accept(netmap(1, 5_000)));
         assertEquals(version(2, 40), netmapStore.latestVersion());
     }

@@ -136,10 +136,7 @@ final class LocalCliSocketServer implements AutoCloseable {
             }
         } catch (IOException | ParameterException e) {
             // If the client is still connected, it runs the command itself and reports any error.
-            LOGGER.log(
-                    Level.DEBUG,
-                    "Cannot run a forwarded CLI command; the CLI will run it in its own JVM: {0}",
-                    e.getClass());
+            LOGGER.log(Level.DEBUG, "Cannot run a command for the CLI, which will run it itself: {0}", e.getClass());
         } catch (RuntimeException e) {
             LOGGER.log(Level.WARNING, "Failed to run a command on behalf of the CLI", e);
         } finally {

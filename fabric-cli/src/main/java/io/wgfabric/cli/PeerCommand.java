@@ -214,9 +214,8 @@ final class PeerCommand {
 
     @Command(
             name = "advertise-routes",
-            description = "Advertise subnet routes, or offer this node as an exit node or a hub (a relay for other"
-                    + " nodes). Takes effect once an operator approves it with 'fabric node routes' or"
-                    + " 'fabric node hub'.",
+            description = "Offer to route other nodes' traffic through this node. An operator approves"
+                    + " the offer with 'fabric node routes' or 'fabric node hub'.",
             footer = {
                 "  fabric peer advertise-routes 192.168.7.0/24",
                 "  fabric peer advertise-routes 0.0.0.0/0,::/0           act as an exit node",
@@ -239,8 +238,7 @@ final class PeerCommand {
 
         @Option(
                 names = "--withdraw",
-                description =
-                        "Allow the new list to omit routes that are already approved. Those routes are withdrawn.")
+                description = "Withdraw any approved routes that you do not list in this command.")
         private boolean withdraw;
 
         @Override
@@ -297,9 +295,8 @@ final class PeerCommand {
                     .filter(approved -> !advertised.contains(approved))
                     .toList();
             if (!withdrawn.isEmpty()) {
-                throw new IOException("the new route list omits " + String.join(", ", withdrawn)
-                        + ", which other nodes reach through this host;"
-                        + " include those routes, or add --withdraw to remove them");
+                throw new IOException("this would withdraw the approved routes " + String.join(", ", withdrawn)
+                        + "; list them too, or confirm with --withdraw");
             }
         }
     }
@@ -328,8 +325,8 @@ final class PeerCommand {
             } else {
                 nodeOptions.println("Internet traffic now goes through "
                         + ExitNodeSelector.select(store, node).name()
-                        + " and is blocked while that node is unreachable."
-                        + " Run 'fabric peer exit-node off' to disable this.");
+                        + ". If that node goes down, this host loses internet access."
+                        + " To undo, run 'fabric peer exit-node off'.");
             }
             return 0;
         }

@@ -73,8 +73,8 @@ final class RecoverQuorumCommand implements Callable<Integer> {
     static void printNextSteps(
             PrintWriter out, String operation, long epoch, Revision revision, Object manager, Path dataDir) {
         out.println();
-        out.println(operation + " complete: " + manager + " is now the only manager. The cluster begins epoch " + epoch
-                + " at revision " + revision + ". Start this manager, then add more:");
+        out.println(operation + " complete at revision " + revision + " of epoch " + epoch + ". Start " + manager
+                + ", then add more managers:");
         out.println();
         out.println("    fabric server run --data " + dataDir);
         out.println("    fabric token create --role manager --data " + dataDir);
@@ -82,8 +82,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
 
     private static void printPlan(QuorumRecovery.RecoveryPlan plan, PrintWriter out) {
         out.println("Cluster " + plan.cluster() + " will continue from revision " + plan.revision() + " with "
-                + plan.survivor() + " (" + plan.node() + ") as the only manager. This starts epoch " + plan.epoch()
-                + " (each recovery or restore starts a new epoch).");
+                + plan.survivor() + " as the only manager.");
         out.println(
                 plan.dropped().isEmpty()
                         ? "The cluster has no other managers to remove."

@@ -242,13 +242,13 @@ final class ServerCommand {
         private static void printTokens(ManagerServer server, PrintWriter out) {
             IssuedToken peer = issueToken(server, Role.PEER, 0);
             IssuedToken manager = issueToken(server, Role.MGMT, ClusterLimits.MAX_MANAGERS - 1);
-            out.println("To add a peer (the token has unlimited uses and expires "
+            out.println("To add a peer, use this token (unlimited uses, expires "
                     + peer.token().expires() + "):");
             out.println();
             out.println("    " + TokenInfo.joinCommand(Role.PEER, peer.text()));
             out.println();
-            out.println("A cluster needs three managers to tolerate one failure. To add a manager (the token has "
-                    + manager.token().uses() + " uses and expires "
+            out.println("A cluster needs three managers to tolerate one failure."
+                    + " To add a manager, use this token (" + manager.token().uses() + " uses, expires "
                     + manager.token().expires() + "):");
             out.println();
             out.println("    " + TokenInfo.joinCommand(Role.MGMT, manager.text()));

@@ -82,7 +82,7 @@ class AccessPolicyCommandTest extends ClusterTestBase {
 
         String testOutput = run(0, "policy", "test", writePolicy(POLICY));
         assertTrue(
-                testOutput.startsWith("The policy is valid: 1 rule, 1 test passed.\nOf 6 node pairs, 6 lose some"),
+                testOutput.startsWith("The policy is valid: 1 rule, 1 test passed.\nThis restricts traffic for 6 of 6"),
                 testOutput);
         run(0, "policy", "set", writePolicy(POLICY));
         assertEquals(

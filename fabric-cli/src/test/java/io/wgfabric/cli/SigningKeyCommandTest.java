@@ -47,7 +47,7 @@ class SigningKeyCommandTest extends ClusterTestBase {
         await().atMost(TIMEOUT).until(() -> row("ca").matches("ca +retiring +2 +1 +2 .* 1"));
         CapturedCliResult unconfirmed = run("key", "retire", "ca");
         assertExitCode(1, unconfirmed);
-        String warning = ": 1 node(s) may still use a certificate from the old CA and would have to rejoin if";
+        String warning = ": retiring the old CA may lock out 1 node(s); wait until they renew their certificates";
         assertTrue(unconfirmed.err().contains(warning), unconfirmed.err());
         assertTrue(row("ca").contains("retiring"));
 

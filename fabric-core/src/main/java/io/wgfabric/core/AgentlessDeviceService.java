@@ -177,7 +177,7 @@ public final class AgentlessDeviceService {
     private static void requireExitNodes(boolean exit, List<Node> gateways) {
         for (Node node : gateways) {
             if (exit && node.routing().approved().stream().noneMatch(subnet -> subnet.length() == 0)) {
-                throw invalid("gateway " + node.name() + " is not an exit node;"
+                throw invalid("the device connects through " + node.name() + ", which is not an exit node;"
                         + " run 'fabric peer advertise-routes 0.0.0.0/0,::/0' on it and approve the routes");
             }
         }
@@ -321,8 +321,8 @@ public final class AgentlessDeviceService {
                         .flatMap(node -> node.endpoints().addresses().stream())
                         .findFirst()
                         .map(Address::toString))
-                .orElseThrow(() -> invalid("no gateway accepts devices (agentless WireGuard clients);"
-                        + " make a hub node a gateway with 'fabric device gateways NODE'"));
+                .orElseThrow(() -> invalid("agentless devices have no gateway node to connect to;"
+                        + " set one with 'fabric device gateways NODE'"));
         int currentPort = current == null ? GatewaySettings.DEFAULT_PORT : current.port();
         return new GatewaySettings(key, host, Objects.requireNonNullElse(spec.port(), currentPort), addresses);
     }

@@ -54,12 +54,11 @@ public final class Tenant {
     public CompletionStage<TokenIssuer.IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
         List<String> tags = Objects.requireNonNullElse(spec.tags(), List.of());
         if (!spec.role().equals(Role.PEER.text())) {
-            throw new IllegalArgumentException(
-                    "a join token for a tenant (an isolated group of nodes) must have the role 'peer'");
+            throw new IllegalArgumentException("a tenant's join token can admit only peers; use the role 'peer'");
         }
         if (tags.stream().anyMatch(t -> t.startsWith(TenantHandler.TAG_PREFIX))) {
-            throw new IllegalArgumentException("remove the tags that start with '" + TenantHandler.TAG_PREFIX
-                    + "' from the join token request; the tag '" + tag + "' is added automatically");
+            throw new IllegalArgumentException("tags that start with '" + TenantHandler.TAG_PREFIX
+                    + "' are set automatically; remove them from the join token request");
         }
         return fabric.freshView()
                 .thenCompose(view -> TenantHandler.hasTenant(view.cluster().orElseThrow(), tag)

@@ -200,8 +200,7 @@ public final class JGroupsLog implements ReplicatedLog {
          */
         public Builder epoch(long value) {
             if (value < 1) {
-                throw new IllegalArgumentException(
-                        "cluster epoch must be at least 1 (the epoch increases with each restore from a backup)");
+                throw new IllegalArgumentException("cluster epoch must be at least 1, but is " + value);
             }
             epoch = value;
             return this;

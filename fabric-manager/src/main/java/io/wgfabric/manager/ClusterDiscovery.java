@@ -192,8 +192,8 @@ final class ClusterDiscovery {
             return issueToken(request, context);
         }
         if (context.fabric().log().status().connected().contains(existing.id().text())) {
-            String message = "manager " + existing.name()
-                    + " is already running and has the same name or address as the joining manager";
+            String message =
+                    "manager " + existing.name() + " is already running with this name or address; choose another";
             throw new CommandRejectedException(new CommandRejection(CommandRejection.Reason.NAME_TAKEN, message));
         }
         if (!existing.id().equals(request.replaces())) {
@@ -229,7 +229,7 @@ final class ClusterDiscovery {
     private static final class TrustAnyServerManager implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-            throw new CertificateException("this trust manager cannot verify client certificates");
+            throw new CertificateException("client certificates are not supported during cluster discovery");
         }
 
         @Override

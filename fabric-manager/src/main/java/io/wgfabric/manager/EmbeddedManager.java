@@ -271,9 +271,7 @@ public final class EmbeddedManager implements AutoCloseable {
         throw new IOException(
                 problems.isEmpty()
                         ? "waiting for " + members.get(0) + " to bootstrap the cluster"
-                        : "found no cluster to join, and cannot create one until all configured managers"
-                                + " respond with the same member list: "
-                                + String.join("; ", problems));
+                        : "cannot join or create a cluster: " + String.join("; ", problems));
     }
 
     private void setUninitialized(boolean value) {

@@ -109,7 +109,7 @@ class EmbeddedManagerTest {
     void keepsOneClusterAcrossStartOrderRestartAndDiskLoss() throws IOException {
         EmbeddedManager third = start(3);
         EmbeddedManager first = start(1);
-        awaitStartingDetail(first, "same member list: " + network + "2:7443 is not responding");
+        awaitStartingDetail(first, "cannot join or create a cluster: " + network + "2:7443 is not responding");
         EmbeddedManager second = start(2);
         ClusterId cluster = clusterOf(first);
         assertEquals(List.of(cluster, cluster), List.of(clusterOf(second), clusterOf(third)));

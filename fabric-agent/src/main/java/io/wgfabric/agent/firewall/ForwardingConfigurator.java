@@ -174,9 +174,8 @@ public final class ForwardingConfigurator {
 
     private boolean installRules(String rules) {
         if (!NftablesFirewall.isInstalled()) {
-            warnOnce("Cannot restrict forwarding because nft is missing; install the nftables package."
-                    + " Until then, relayed traffic is not filtered, this node's subnet routes are disabled,"
-                    + " and kernels older than Linux 6.17 do not forward IPv6");
+            warnOnce("nft is missing; install nftables. Until then, relayed traffic is unfiltered and subnet"
+                    + " routes are disabled. Before Linux 6.17, IPv6 is not forwarded either");
         }
         return firewall.apply(TABLE, rules).isEmpty();
     }

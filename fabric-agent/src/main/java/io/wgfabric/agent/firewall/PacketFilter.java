@@ -65,8 +65,7 @@ public final class PacketFilter {
         if (!hasInterfaces) {
             return config == null
                     ? ""
-                    : "the agent cannot filter packets on a custom WireGuard backend;"
-                            + " the application that embeds the agent must enforce the access policy";
+                    : "the agent has no network interface to filter; your application must enforce the access policy";
         }
         if (config == null) {
             if (!removed) {

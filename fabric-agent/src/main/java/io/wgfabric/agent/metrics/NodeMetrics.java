@@ -44,21 +44,14 @@ public record NodeMetrics(
         appendPeerMetrics(out);
         out.counter("received_bytes_total", "Total bytes received from peers over WireGuard", traffic.received());
         out.counter("sent_bytes_total", "Total bytes sent to peers over WireGuard", traffic.sent());
-        out.gauge(
-                "netmap_epoch",
-                "Recovery counter (epoch) in the applied netmap; increases whenever the "
-                        + "cluster is recovered or restored from a backup",
-                applied.epoch());
+        out.gauge("netmap_epoch", "Cluster epoch, which increases with each disaster recovery", applied.epoch());
         long revision = applied.revision().number();
         out.gauge("netmap_revision", "Revision of the network configuration that this node has applied", revision);
         out.timestamp("netmap_received", "Unix time at which the latest netmap was received", netmapReceivedAt);
         out.counter(
                 "netmap_rejections_total", "Total netmaps rejected because they failed verification", rejectedNetmaps);
         out.timestamp("last_contact", "Unix time of the last successful contact with a manager", lastContact);
-        out.counter(
-                "watch_streams_total",
-                "Total watch streams opened to managers to receive configuration updates, including reconnects",
-                streams);
+        out.counter("watch_streams_total", "Total connections opened to receive netmap updates", streams);
         out.counter("key_rotations_total", "Total WireGuard key rotations", rotations);
         out.timestamp("certificate_expiry", "Unix time at which the node certificate expires", certificateExpiry);
         return out.lines.toString();

@@ -115,8 +115,7 @@ public final class PeerPathChangeNotifier implements AutoCloseable {
             try {
                 socket.close();
             } catch (IOException e) {
-                String message = "Failed to close the UDP socket used to tell peers about broken connections: {0}";
-                LOGGER.log(Level.DEBUG, message, e.getMessage());
+                LOGGER.log(Level.DEBUG, "Failed to close the UDP socket for peer notifications: {0}", e.getMessage());
             }
         }
     }

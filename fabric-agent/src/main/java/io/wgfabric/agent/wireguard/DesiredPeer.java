@@ -40,11 +40,11 @@ public record DesiredPeer(
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
         if (slot != ObservedWireGuardState.MAIN && slot != ObservedWireGuardState.SPARE) {
             throw new IllegalArgumentException(
-                    "WireGuard interface index must be 0 (main) or 1 (used during key rotation), got " + slot);
+                    "slot must be 0 or 1 (a node has two WireGuard interfaces), got " + slot);
         }
         if (slot == ObservedWireGuardState.SPARE && spareKey == null) {
-            throw new IllegalArgumentException("node " + nodeId
-                    + " has no key for the spare interface, which is used during WireGuard key rotation");
+            throw new IllegalArgumentException(
+                    "peer " + nodeId + " has no public key for its second WireGuard interface");
         }
         if (keepaliveSeconds < 0 || keepaliveSeconds > 65_535) {
             throw new IllegalArgumentException(

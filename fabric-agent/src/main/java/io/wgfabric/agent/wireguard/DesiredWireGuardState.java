@@ -45,8 +45,7 @@ public record DesiredWireGuardState(
         }
         if (spare != null && spare.listenPort() == main.listenPort()) {
             throw new IllegalArgumentException(
-                    "a node uses a second WireGuard interface during key rotation, which needs"
-                            + " its own port, but both interfaces are set to port " + main.listenPort());
+                    "two WireGuard interfaces cannot both listen on port " + main.listenPort());
         }
         requireDisjoint(peers, spare != null);
     }
@@ -67,8 +66,8 @@ public record DesiredWireGuardState(
                         "node " + peer.nodeId() + " has the same ID, key or address as another node");
             }
             if (peer.slot() == ObservedWireGuardState.SPARE && !hasSpare) {
-                throw new IllegalArgumentException("peer " + peer.nodeId()
-                        + " is assigned to the spare interface (used during key rotation), but this node has none");
+                throw new IllegalArgumentException(
+                        "peer " + peer.nodeId() + " needs a second WireGuard interface, but this node has only one");
             }
         }
     }

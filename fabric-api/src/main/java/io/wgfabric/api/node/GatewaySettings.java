@@ -35,9 +35,11 @@ public record GatewaySettings(PublicKey key, String host, int port, List<Address
     public GatewaySettings {
         Objects.requireNonNull(key);
         addresses = AgentlessDeviceSpec.requireOnePerFamily(addresses);
-        if (!HOST_PATTERN.matcher(host).matches() || port < 1 || port > 65_535) {
-            throw new IllegalArgumentException("invalid gateway endpoint: host must be an IP address or a name of"
-                    + " a-z, 0-9, '-' and '.', and port must be between 1 and 65535");
+        if (!HOST_PATTERN.matcher(host).matches()) {
+            throw new IllegalArgumentException("host must be an IP address or a lowercase DNS name");
+        }
+        if (port < 1 || port > 65_535) {
+            throw new IllegalArgumentException("port must be between 1 and 65535, got " + port);
         }
     }
 

@@ -32,8 +32,7 @@ public record ManagerEndpoints(
         checkHostPort(api);
         checkHostPort(replication);
         if (level != null && level < 1) {
-            throw new IllegalArgumentException(
-                    "a manager's feature level (cluster protocol version) must be at least 1");
+            throw new IllegalArgumentException("a manager's feature level must be at least 1, got " + level);
         }
         if (key != null && key.length() != KEY_BYTES) {
             throw new IllegalArgumentException("manager public key must be " + KEY_BYTES + " bytes");

@@ -46,8 +46,7 @@ public record NodeEndpoints(
                     "a node can advertise at most " + ClusterLimits.MAX_ENDPOINTS + " endpoints");
         }
         if (mainPort == sparePort) {
-            throw new IllegalArgumentException("main and spare interfaces must use different ports, because"
-                    + " both WireGuard interfaces listen during a key rotation");
+            throw new IllegalArgumentException("a node's two WireGuard interfaces must use different ports");
         }
         checkPort(mainPort);
         checkPort(sparePort);

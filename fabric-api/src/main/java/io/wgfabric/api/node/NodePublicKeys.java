@@ -23,7 +23,7 @@ public record NodePublicKeys(
         Objects.requireNonNull(spare);
 
         if ((mainGeneration != null && mainGeneration < 1) || (spareGeneration != null && spareGeneration < 1)) {
-            throw new IllegalArgumentException("pre-shared key version (PSK generation) must be at least 1");
+            throw new IllegalArgumentException("pre-shared key version must be at least 1");
         }
     }
 
@@ -40,8 +40,7 @@ public record NodePublicKeys(
     public void requireValidForAgent(Role role) {
         if (role == Role.DEVICE) {
             throw new IllegalArgumentException(
-                    "the role 'device' is for WireGuard clients without an agent, such as phones; to add one,"
-                            + " run 'fabric device add', or open the link that 'fabric token create' printed");
+                    "an agent cannot join with the role 'device'; use 'fabric device add' to add a device");
         }
         if (main.equals(spare)) {
             throw new IllegalArgumentException(

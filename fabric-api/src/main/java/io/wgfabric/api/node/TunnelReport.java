@@ -29,8 +29,7 @@ public record TunnelReport(
     public TunnelReport {
         Objects.requireNonNull(other);
         if (handshakeSeconds != null && via != null) {
-            throw new IllegalArgumentException(
-                    "cannot report a last handshake time for a peer reached through a relay");
+            throw new IllegalArgumentException("a tunnel report cannot contain both a handshake time and a relay");
         }
         if (handshakeSeconds != null && (handshakeSeconds < 0 || handshakeSeconds > MAX_SECONDS)) {
             throw new IllegalArgumentException(

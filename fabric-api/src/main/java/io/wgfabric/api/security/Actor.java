@@ -14,9 +14,11 @@ public record Actor(Kind kind, String id, String from) {
 
     public Actor {
         Objects.requireNonNull(kind);
-        if (id.isEmpty() || id.length() > MAX_LENGTH || from.length() > MAX_LENGTH) {
-            throw new IllegalArgumentException("invalid caller identity for the audit log: the ID must be 1 to"
-                    + " 64 characters, and the source address at most 64 characters");
+        if (id.isEmpty() || id.length() > MAX_LENGTH) {
+            throw new IllegalArgumentException("caller ID must be 1 to 64 characters long");
+        }
+        if (from.length() > MAX_LENGTH) {
+            throw new IllegalArgumentException("the caller's network address must be at most 64 characters long");
         }
     }
 

@@ -17,9 +17,12 @@ public record Operator(OperatorId id, String name, AccessLevel access, Bytes sec
     public Operator {
         Objects.requireNonNull(id);
         Objects.requireNonNull(access);
-        if (secretHash.length() != 32 || name.isEmpty() || name.length() > ClusterLimits.MAX_TAG_LENGTH) {
-            throw new IllegalArgumentException("operator name must be 1 to " + ClusterLimits.MAX_TAG_LENGTH
-                    + " characters and secret hash must be 32 bytes");
+        if (name.isEmpty() || name.length() > ClusterLimits.MAX_TAG_LENGTH) {
+            throw new IllegalArgumentException(
+                    "operator name must be 1 to " + ClusterLimits.MAX_TAG_LENGTH + " characters");
+        }
+        if (secretHash.length() != 32) {
+            throw new IllegalArgumentException("the hash of an operator's API secret must be 32 bytes");
         }
     }
 

@@ -22,8 +22,7 @@ public enum SigningKeyType {
                 return key;
             }
         }
-        throw new IllegalArgumentException("invalid signing key type: use 'token' for the join token key,"
-                + " 'config' for the netmap key or 'authority' for the CA key");
+        throw new IllegalArgumentException("signing key type must be 'token', 'config' or 'authority'");
     }
 
     public String text() {

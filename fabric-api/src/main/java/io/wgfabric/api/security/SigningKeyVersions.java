@@ -20,8 +20,8 @@ public record SigningKeyVersions(int oldest, int used, int newest, Instant since
     public SigningKeyVersions {
         Objects.requireNonNull(since);
         if (oldest < 1 || used < oldest || newest < used || newest > oldest + 1) {
-            throw new IllegalArgumentException("invalid signing key versions (oldest " + oldest + ", active " + used
-                    + ", newest " + newest + "): they must be positive, in that order, and at most 1 apart");
+            throw new IllegalArgumentException(
+                    "inconsistent signing key versions: oldest " + oldest + ", active " + used + ", newest " + newest);
         }
     }
 

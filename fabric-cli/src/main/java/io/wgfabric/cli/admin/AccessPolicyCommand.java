@@ -74,8 +74,8 @@ public final class AccessPolicyCommand {
     private static String formatImpact(PolicyImpact effect) {
         return effect.pairs() == null
                 ? ""
-                : "Of " + effect.pairs() + " node pairs, " + effect.closed() + " lose some access and "
-                        + effect.opened() + " gain some.\n";
+                : "This restricts traffic for " + effect.closed() + " of " + effect.pairs()
+                        + " node pairs and allows new traffic for " + effect.opened() + ".\n";
     }
 
     @Command(

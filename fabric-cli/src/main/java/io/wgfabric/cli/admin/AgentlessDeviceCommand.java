@@ -91,15 +91,15 @@ public final class AgentlessDeviceCommand {
 
         @Option(
                 names = "--use-exit-node",
-                description = "Send the device's internet traffic through the tunnel too. The nodes that it"
-                        + " connects to (see 'fabric device gateways') must be exit nodes.")
+                description = "Route the device's internet traffic through the VPN. Every node in"
+                        + " 'fabric device gateways' must be an exit node.")
         private boolean useExitNode;
 
         @Option(
                 names = "--platform",
                 paramLabel = "NAME",
-                description = "Configuration format: any, networkd or openwrt. Default: any,"
-                        + " for the official apps, wg-quick and NetworkManager.")
+                description = "Platform to write the configuration for: 'networkd', 'openwrt' or 'any'."
+                        + " Default: 'any' (wg-quick format).")
         private Platform platform = Platform.ANY;
 
         @Option(
@@ -117,8 +117,7 @@ public final class AgentlessDeviceCommand {
 
         @Option(
                 names = "--standby",
-                description = "Make this WireGuard client a failover router for "
-                        + "subnets that another node already routes.")
+                description = "Make the device a standby router for subnets that another node already routes.")
         private boolean sameSite;
 
         @Option(
@@ -157,10 +156,10 @@ public final class AgentlessDeviceCommand {
             printer.printValue(
                     new AddResult(config.id(), config.name(), config.addresses(), file),
                     () -> Objects.toString(file, "") + (showQrCode ? qrCode(contents.get(0)) : ""));
-            printer.note("Device " + name + " has address " + config.addresses().get(0) + " and connects to "
-                    + config.gateways().endpoint() + " over UDP. "
+            printer.note("Added device " + name + " with address "
+                    + config.addresses().get(0) + ". "
                     + (outputFile == null
-                            ? "This is the only copy of its configuration."
+                            ? "Save its configuration now; it cannot be shown again."
                             : "Copy " + paths.stream().map(Path::toString).collect(Collectors.joining(" and "))
                                     + " to the device."));
             if (outputFile != null
@@ -287,20 +286,19 @@ public final class AgentlessDeviceCommand {
         @Option(
                 names = "--host",
                 paramLabel = "HOST",
-                description = "Gateway hostname or IP address for new device configurations, e.g. vpn.example.org.")
+                description = "Hostname or IP address that new WireGuard clients connect to, e.g. vpn.example.org.")
         private @Nullable String host;
 
         @Option(
                 names = "--port",
                 paramLabel = "PORT",
-                description = "UDP port on which the gateways accept WireGuard clients, initially 51822."
-                        + " Changing it breaks existing device configurations.")
+                description = "UDP port that devices connect to. Changing it breaks existing device configurations."
+                        + " Default for a new cluster: 51822.")
         private @Nullable Integer port;
 
         @Option(
                 names = "--new-key",
-                description = "Replace the WireGuard key of the nodes that agentless devices connect to,"
-                        + " e.g. after a compromise. Every device must then be given the new public key.")
+                description = "Generate a new WireGuard server key. You must then update every device's configuration.")
         private boolean newKey;
 
         @Mixin
@@ -309,8 +307,8 @@ public final class AgentlessDeviceCommand {
         @Override
         protected void run() throws IOException {
             if (newKey) {
-                confirmation.require("Replace the WireGuard key that all gateway nodes share? Each agentless device"
-                        + " is disconnected until you put the new public key in its configuration.");
+                confirmation.require("Replace the server key for WireGuard clients such as phones?"
+                        + " They cannot connect until you update their configuration files.");
             }
             ManagerResponse<GatewayList> gateways = nodes == null && host == null && port == null && !newKey
                     ? client.api().getGateways()
@@ -324,8 +322,7 @@ public final class AgentlessDeviceCommand {
     private static String formatGateways(GatewayList gateways) {
         GatewaySettings shared = gateways.shared();
         return shared == null
-                ? "No gateway nodes yet. When you add the first device"
-                        + " (WireGuard client), the managers become its gateways.\n"
+                ? "No gateway nodes yet. They are set up when you first run 'fabric device add'.\n"
                 : "Gateways     " + TableCellFormatter.join(gateways.nodes()) + "\nEndpoint     " + shared.endpoint()
                         + "\nPublic key   " + shared.key() + "\nDNS server   "
                         + shared.addresses().get(0) + "\n";
@@ -349,8 +346,8 @@ public final class AgentlessDeviceCommand {
         @Option(
                 names = "--gateway",
                 paramLabel = "NODE",
-                description = "Node that the imported WireGuard clients will connect to instead of their old server."
-                        + " Repeatable. Default: the cluster's current gateway nodes.")
+                description = "Node that replaces the old WireGuard server. Repeatable."
+                        + " Default: the nodes shown by 'fabric device gateways'.")
         private @Nullable List<String> nodes;
 
         @Option(
@@ -361,8 +358,7 @@ public final class AgentlessDeviceCommand {
 
         @Option(
                 names = "--allow-no-exit-node",
-                description = "Import even if the WireGuard clients would lose internet access through the VPN,"
-                        + " because the nodes that they will connect to are not exit nodes.")
+                description = "Import even if the WireGuard clients would have no exit node for internet access.")
         private boolean noExit;
 
         @Override
@@ -379,9 +375,8 @@ public final class AgentlessDeviceCommand {
                         + " done so far. If interrupted, rerun the command to resume.");
                 importBatch(server, imported);
             }
-            String summary = "Imported " + count
-                    + " WireGuard clients as devices. Stop the old WireGuard server and forward its UDP port "
-                    + server.port() + " to one of the gateway nodes above.\n";
+            String summary = "Imported " + count + " clients. Stop the old WireGuard server and forward its UDP port "
+                    + server.port() + " to one of the nodes listed above.\n";
             printer.print(response, gateways -> formatGateways(gateways) + summary);
         }
 

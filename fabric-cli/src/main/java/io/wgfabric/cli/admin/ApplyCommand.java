@@ -120,8 +120,8 @@ public final class ApplyCommand extends AbstractApiCommand {
         if (session.operator() != null
                 && desired.operators() != null
                 && !admin.equals(desired.operators().get(name))) {
-            throw new IOException("this file would revoke " + name + ", the credential you are using;"
-                    + " list it as an admin under 'operators', or apply the file as another admin");
+            throw new IOException("applying the file would revoke " + name + ", your own credential; add '" + name
+                    + ": admin' under 'operators'");
         }
     }
 
@@ -131,7 +131,7 @@ public final class ApplyCommand extends AbstractApiCommand {
         }
         if (secretsDir == null) {
             throw new IllegalArgumentException(
-                    "the plan creates tokens or credentials; specify a directory for them with --secrets DIR");
+                    "applying the file creates tokens or credentials; use --secrets DIR to save them");
         }
         for (ConfigChangePlan.Step step : steps) {
             if (step instanceof ConfigChangePlan.CreateOperatorStep create && Files.exists(credentialFile(create))) {

@@ -236,9 +236,7 @@ public final class AuditCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "FILE", description = "Output file. Must not exist.")
         private Path file = Path.of("");
 
-        @Option(
-                names = "--nodes",
-                description = "Export the audit log of changes made by nodes, such as new endpoints and keys.")
+        @Option(names = "--nodes", description = "Export the separate audit log that records changes made by nodes.")
         private boolean nodeLog;
 
         @Option(

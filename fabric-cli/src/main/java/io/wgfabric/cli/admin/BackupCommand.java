@@ -53,12 +53,12 @@ public final class BackupCommand implements Callable<Integer> {
         AtomicFiles.write(file, bytes);
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
         out.println("Saved a backup of cluster " + header.cluster() + " to " + file + " (" + bytes.length
-                + " bytes; state version: revision " + header.revision() + " of epoch " + header.epoch() + ").");
+                + " bytes, revision " + header.revision() + ").");
         out.println("State digest  " + header.digest().hex());
         out.println("Sealing key   " + header.sealedUnder());
         out.println();
-        out.println("Restoring this backup requires its encryption key. Copy sealing.key from any"
-                + " manager's data directory and store it separately from the backup.");
+        out.println("To restore this backup, you also need sealing.key from a manager's data directory."
+                + " Store the two files separately.");
         out.flush();
         return 0;
     }

@@ -105,8 +105,7 @@ public final class CliContextCommand {
 
     @Command(
             name = "add",
-            description = "Save a copy of an operator credential file under a name (a "
-                    + "context). The first one saved becomes the default.",
+            description = "Save an API credential as a named context. The first context becomes the default.",
             footer = "  fabric context add berlin --file operator.json")
     static final class AddCommand extends ContextSubcommand {
         @Parameters(

@@ -22,8 +22,7 @@ public final class ClusterTimeCommand {
 
     @Command(
             name = "show",
-            description = "Show the time that the cluster uses to expire join tokens, and whether it differs from the"
-                    + " managers' system clocks.",
+            description = "Compare the cluster's internal clock with the managers' system clocks.",
             footer = "  fabric time show -o json")
     static final class ShowCommand extends AbstractApiCommand {
         @Override
@@ -46,10 +45,9 @@ public final class ClusterTimeCommand {
     @Command(
             name = "set",
             description = {
-                "Reset the time that the cluster uses to expire join tokens, so that it matches the managers' system"
-                        + " clocks.",
-                "This command corrects the cluster's clock. Join tokens and node quarantines with a start time in the"
-                        + " future then start now and keep their duration. Requires the admin role."
+                "Reset the cluster's internal clock to match the managers' system clocks.",
+                "Join tokens and node quarantines that are dated in the future"
+                        + " take effect immediately. Requires the admin role."
             },
             footer = "  fabric time set")
     static final class SetCommand extends AbstractApiCommand {

@@ -55,7 +55,7 @@ public final class DnsCommand {
 
     @Command(
             name = "add",
-            description = "Add a DNS record. The name must not belong to a node, and may have multiple addresses.",
+            description = "Add a DNS record. Its name must differ from all node names.",
             footer = {"  fabric dns add db A 10.120.0.9", "  fabric dns add www CNAME web-1"})
     static final class AddCommand extends AbstractApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "Record name without the domain, e.g. db.")
@@ -71,8 +71,8 @@ public final class DnsCommand {
         protected void run() throws IOException {
             DnsRecord record = new DnsRecord(new NodeName(name), target);
             if (!record.type().equals(type.toUpperCase(Locale.ROOT))) {
-                throw new IllegalArgumentException("a DNS record that points to " + target + " must be of type "
-                        + record.type() + ", not " + type);
+                throw new IllegalArgumentException("DNS record type " + type + " does not accept the value " + target
+                        + "; use type " + record.type());
             }
             printer.print(
                     client.api().addDnsRecord(record.name(), target),

@@ -59,9 +59,7 @@ final class LoginCommand implements Callable<Integer> {
     @Option(
             names = "--pin",
             paramLabel = "PIN",
-            description =
-                    "Cluster ID and CA fingerprint to expect from the manager (certificate pinning). Copy the value"
-                            + " from the web UI's sign-in page.")
+            description = "Fingerprint that identifies the cluster. Copy it from the web UI's sign-in page.")
     private @Nullable String pin;
 
     @Option(

@@ -73,8 +73,8 @@ public final class MeshSettingsCommand {
 
     @Command(
             name = "set",
-            description = "Change mesh settings. Omitted settings are unchanged, and tunnels"
-                    + " that remain in the topology are not interrupted.",
+            description = "Change mesh settings. Omitted settings keep their current values."
+                    + " Tunnels that are still needed stay up.",
             footer = {
                 "  fabric mesh set --topology hub         route peer traffic through the hubs",
                 "  fabric mesh set --rotate-every 30d     rotate node keys monthly",

@@ -199,8 +199,7 @@ public final class NodeCommand {
 
     @Command(
             name = "readmit",
-            description = "Readmit nodes that are locked out by a long-expired certificate. They "
-                    + "keep their names and addresses.",
+            description = "Let a node reconnect after its certificate has been expired for over 30 days.",
             footer = {"  fabric node readmit web-1", "  fabric node readmit --all    after a long manager outage"})
     static final class ReadmitCommand extends AbstractApiCommand {
         @Parameters(
@@ -210,9 +209,7 @@ public final class NodeCommand {
                 description = "Node names or IDs.")
         private List<String> nodes = List.of();
 
-        @Option(
-                names = "--all",
-                description = "Let all offline peers renew their certificates, even if these expired long ago.")
+        @Option(names = "--all", description = "Readmit all peers that are currently offline.")
         private boolean all;
 
         @Override

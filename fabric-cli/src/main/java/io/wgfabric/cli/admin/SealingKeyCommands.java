@@ -22,8 +22,8 @@ public final class SealingKeyCommands {
 
     @Command(
             name = "passphrase",
-            description = "Set, change or remove the passphrase that protects a stopped manager's sealing.key,"
-                    + " the key that encrypts the cluster's secrets.",
+            description =
+                    "Set, change or remove the passphrase of a manager's sealing.key file. Stop the manager first.",
             footer = {
                 "  fabric server passphrase --new-passphrase-file FILE",
                 "  fabric server passphrase --passphrase-file OLD --new-passphrase-file NEW",
@@ -74,16 +74,15 @@ public final class SealingKeyCommands {
 
     @Command(
             name = "rotate-sealing-key",
-            description = "Re-encrypt the cluster's secrets with a new key, which only the active managers receive.",
+            description = "Replace the sealing key, which encrypts the cluster's secrets.",
             footer = "  fabric server rotate-sealing-key --context operator.json")
     public static final class RotateCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             printer.print(
                     client.api().rotateSealingKey(),
-                    rotation -> "Re-encrypted the cluster's secrets with a new sealing key (generation "
-                            + rotation.generation() + "), held by "
-                            + rotation.managers().size() + " managers.\n");
+                    rotation -> "Rotated the sealing key to generation " + rotation.generation()
+                            + " and re-encrypted the cluster's secrets.\n");
         }
     }
 }

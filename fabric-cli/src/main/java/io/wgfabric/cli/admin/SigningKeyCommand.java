@@ -90,9 +90,8 @@ public final class SigningKeyCommand {
 
     @Command(
             name = "retire",
-            description = "Stop trusting the old signing key now, which finishes its rotation. Retiring the CA key"
-                    + " locks out nodes that have not renewed their certificates yet;"
-                    + " if there are any, --yes is required.",
+            description = "Finish a key rotation: stop trusting the old signing key. Nodes that still use a certificate"
+                    + " from a retired CA must rejoin; confirm this with --yes.",
             footer = {"  fabric key retire token", "  fabric key retire ca --yes"})
     static final class RetireCommand extends AbstractApiCommand {
         @Parameters(
@@ -114,10 +113,8 @@ public final class SigningKeyCommand {
                     .orElseThrow();
             int outdatedNodes = current.oldest() < current.used() ? Objects.requireNonNullElse(current.behind(), 0) : 0;
             if (outdatedNodes > 0 && !confirmation.isPreconfirmed()) {
-                throw new IOException(
-                        outdatedNodes + " node(s) may still use a certificate from the old CA and would have to"
-                                + " rejoin if you retire it now; wait until 'fabric key list' shows 0 under"
-                                + " OUTDATED NODES, or rerun with --yes");
+                throw new IOException("retiring the old CA may lock out " + outdatedNodes
+                        + " node(s); wait until they renew their certificates, or rerun with --yes");
             }
             confirmation.require("Stop trusting everything signed by the old " + displayName(key) + " key?");
             printer.print(

@@ -98,7 +98,7 @@ final class ClockOffsetProbe {
 
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-            throw new CertificateException("this trust manager does not verify client certificates");
+            throw new CertificateException("internal error: the clock check cannot act as a TLS server");
         }
 
         @Override

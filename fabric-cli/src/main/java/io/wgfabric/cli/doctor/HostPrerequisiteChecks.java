@@ -107,8 +107,7 @@ final class HostPrerequisiteChecks {
             return warning(
                     "wireguard",
                     "wireguard-go " + capabilities.version() + defect,
-                    "run 'modprobe wireguard' to use the kernel module, or copy Debian 12's wireguard-go, which"
-                            + " does not have this bug, to /usr/local/bin/"
+                    "run 'modprobe wireguard', or install Debian 12's wireguard-go as /usr/local/bin/"
                             + WireGuardBackendFactory.WIREGUARD_GO_2022);
         }
         return ok("wireguard", "using " + capabilities.implementation() + " because kernel WireGuard is unavailable");

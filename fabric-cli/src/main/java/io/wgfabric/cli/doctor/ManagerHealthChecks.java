@@ -105,13 +105,14 @@ final class ManagerHealthChecks {
             }
             String message = "the certificate of manager " + report.address()
                     + " is expired or not yet valid according to this host's clock";
-            return failed("manager", message, "sync the clocks of this host and that manager with NTP");
+            return failed("manager", message, "enable NTP on this host and on the managers");
         }
         if (error.type().equals("untrusted")) {
-            String remedy = "check which process is using that port (" + error.getMessage() + ")";
-            return failed("manager", "cannot verify that " + report.address() + " belongs to this cluster", remedy);
+            String message =
+                    "cannot verify that " + report.address() + " belongs to this cluster (" + error.getMessage() + ")";
+            return failed("manager", message, "check which process is listening on " + report.address());
         }
-        String remedy = "start the manager, open its port, or remove the manager with 'fabric node remove'";
+        String remedy = "start the manager at " + report.address() + " or check its firewall";
         return failed("manager", "no response from " + report.address(), remedy);
     }
 
@@ -151,7 +152,7 @@ final class ManagerHealthChecks {
                 String direction = offset.isNegative() ? " behind" : " ahead of";
                 String message = "the clock of " + report.name() + " is " + formatSkew(offset.abs()) + direction
                         + " the other managers";
-                findings.add(failed("clock", message, "sync that manager's clock with NTP"));
+                findings.add(failed("clock", message, "sync the clock of " + report.name() + " with NTP"));
             }
             if (time.agreed() != null) {
                 Duration lead = Duration.between(time.agreed(), time.state());
@@ -159,9 +160,8 @@ final class ManagerHealthChecks {
             }
         }
         if (clusterLead.compareTo(ClusterClock.MAX_SKEW) > 0) {
-            String message = "the cluster's clock is " + formatSkew(clusterLead)
-                    + " ahead of the managers' system clocks and is paused until they catch up;"
-                    + " meanwhile, join tokens and other time limits do not expire";
+            String message = "the cluster's internal clock is " + formatSkew(clusterLead)
+                    + " ahead of the managers' system clocks";
             String remedy = "check the managers' system clocks; if they are correct, reset the cluster's clock"
                     + " with 'fabric time set'";
             findings.add(failed("time", message, remedy));
@@ -224,8 +224,8 @@ final class ManagerHealthChecks {
                 String digests = group.getValue().stream()
                         .map(report -> report.name() + " has " + abbreviate(report.digest()))
                         .collect(Collectors.joining(", "));
-                String message =
-                        "state digests differ at revision " + group.getKey().revision() + " (" + digests + ")";
+                String message = "the managers have different data at revision "
+                        + group.getKey().revision() + "; checksums: " + digests;
                 findings.add(failed(STATE_CHECK, message, "replace the diverged manager (see docs/RUNBOOK.md)"));
             }
         }
@@ -233,8 +233,8 @@ final class ManagerHealthChecks {
         for (Map.Entry<StateVersion, List<ManagerReport>> group :
                 byStateVersion.headMap(newest).entrySet()) {
             String names = group.getValue().stream().map(ManagerReport::name).collect(Collectors.joining(", "));
-            String message = names + " is lagging: it has reached revision "
-                    + group.getKey().revision() + " of the cluster state, but the latest is " + newest.revision();
+            String message = "replication is lagging on " + names + ": only at revision "
+                    + group.getKey().revision() + " of " + newest.revision();
             findings.add(warning(STATE_CHECK, message, "restart the lagging manager if it does not catch up"));
         }
         if (findings.isEmpty()) {
@@ -274,8 +274,8 @@ final class ManagerHealthChecks {
     }
 
     static DiagnosticResult unreachableThroughVpn(ManagerReport report, String tunnel) {
-        String message = "no response from manager " + report.address() + "; another VPN (interface " + tunnel
-                + ") carries the traffic to it and may be blocking it";
+        String message = "no response from manager " + report.address() + "; another VPN on interface " + tunnel
+                + " may be blocking the connection";
         String remedy = "configure the VPN on interface " + tunnel
                 + " to allow traffic to the managers, or exclude the managers' addresses from its routes";
         return failed("manager", message, remedy);

@@ -64,11 +64,10 @@ final class NodeConnectivityChecks {
         String status = member.node().standing().status();
         String message = member.name() + " is " + status + ", "
                 + member.node().standing().cause();
-        String cloneRemedy = "two hosts run copies of this node's data directory, so both"
-                + " lose packets; stop the agent on one of them";
+        String cloneRemedy = "this node is running on two hosts at once; stop the agent on one of them";
         String offlineRemedy = member.isDevice()
-                ? "turn on the tunnel in the device's WireGuard app, and allow the gateway's UDP"
-                        + " port through your firewalls (see 'fabric device gateways')"
+                ? "turn on the tunnel in the device's WireGuard app, and check"
+                        + " that no firewall blocks its UDP port"
                 : "start the node's agent or check the agent's log";
         return switch (status) {
             case "online" ->
@@ -102,8 +101,7 @@ final class NodeConnectivityChecks {
                     + " s ago";
             return ok("pair", message);
         }
-        String remedy = "allow " + to.describePort()
-                + " through firewalls, or set up a relay that both nodes can reach with 'fabric node hub'";
+        String remedy = "allow " + to.describePort() + " through firewalls, or run 'fabric node hub' to add a relay";
         return failed("pair", from.name() + " has had no recent WireGuard handshake with " + to.name(), remedy);
     }
 }

@@ -63,11 +63,10 @@ final class NodeHealthChecks {
                 String remedy = "compare the local clock with the managers' clocks and sync the wrong one with NTP";
                 return failed(CERTIFICATE_CHECK, message, remedy);
             }
+            String issuedEarly =
+                    "this node's certificate is not valid before " + notBefore + " because a manager's clock was ahead";
             return clockOffset.abs().compareTo(ManagerHealthChecks.CLOCK_SKEW_LIMIT) < 0
-                    ? failed(
-                            CERTIFICATE_CHECK,
-                            message + " because the clock of the manager that issued it was ahead",
-                            renew)
+                    ? failed(CERTIFICATE_CHECK, issuedEarly, renew)
                     : failed(CERTIFICATE_CHECK, message, "sync this host's clock with NTP");
         }
         if (now.isAfter(notAfter.plus(CertificateRenewalPolicy.GRACE_PERIOD))) {
@@ -78,13 +77,15 @@ final class NodeHealthChecks {
             return failed(CERTIFICATE_CHECK, "this node's certificate expired at " + notAfter, renew);
         }
         Duration remaining = Duration.between(now, notAfter);
-        String message = "valid until " + notAfter;
         boolean overdue =
                 remaining.compareTo(Duration.between(notBefore, notAfter).dividedBy(OVERDUE_DIVISOR)) < 0;
         String remedy = "check the node's log for errors, or start the node: " + startCommand;
         return overdue
-                ? warning(CERTIFICATE_CHECK, message + ", but renewal is overdue", remedy)
-                : ok(CERTIFICATE_CHECK, message);
+                ? warning(
+                        CERTIFICATE_CHECK,
+                        "this node's certificate is overdue for renewal and expires at " + notAfter,
+                        remedy)
+                : ok(CERTIFICATE_CHECK, "valid until " + notAfter);
     }
 
     static DiagnosticResult checkListener(int port, String option, PortOwner owner) {
@@ -104,7 +105,8 @@ final class NodeHealthChecks {
         String port = "replication port " + address;
         return reachable
                 ? ok("port", port + " is reachable")
-                : failed("port", port + " is unreachable", "start that manager or open the port");
+                : failed(
+                        "port", port + " is unreachable", "start the manager at " + address + " or check its firewall");
     }
 
     static DiagnosticResult checkInterface(InterfaceState state, String startCommand) {
@@ -115,7 +117,8 @@ final class NodeHealthChecks {
         if (state.bound()) {
             String message = "WireGuard interface " + state.interfaceName()
                     + " does not exist, and another process is using its port " + port;
-            return failed("port", message, "find that process with 'ss -lunp' and stop it, then run: " + startCommand);
+            return failed(
+                    "port", message, "stop the process on " + port + " (see 'ss -lunp'), then run: " + startCommand);
         }
         String problem = state.exists()
                 ? " exists, but nothing is listening on "
@@ -151,8 +154,8 @@ final class NodeHealthChecks {
     static DiagnosticResult checkMtu(UnderlayPath path, @Nullable MtuProbeResult probe) {
         String name = path.interfaceName();
         if (path.maxPacketSize() > path.linkMtu()) {
-            String message = "MTU " + path.mtu() + " of " + name + " is too large to tunnel over " + path.link()
-                    + " with MTU " + path.linkMtu();
+            String message = "packets from WireGuard interface " + name + " (MTU " + path.mtu()
+                    + ") are too large for interface " + path.link() + " (MTU " + path.linkMtu() + ")";
             return failed("mtu", message, "ip link set dev " + name + " mtu " + (path.linkMtu() - IPV6_OVERHEAD));
         }
         if (probe != null && probe.smallReplied() && !probe.largeReplied()) {

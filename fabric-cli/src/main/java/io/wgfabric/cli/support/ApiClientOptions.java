@@ -25,9 +25,8 @@ public final class ApiClientOptions {
     @Option(
             names = "--context",
             paramLabel = "FILE",
-            description = "API credential to use: a file such as the first manager's operator.json,"
-                    + " or a name from 'fabric context list' (env FABRIC_CONTEXT)."
-                    + " Default: the credential selected with 'fabric context use'.")
+            description = "API credential file, e.g. operator.json, or the name of a saved credential."
+                    + " Default: $FABRIC_CONTEXT, or the one chosen with 'fabric context use'.")
     private @Nullable String context;
 
     @Option(

@@ -90,8 +90,8 @@ public final class CliContextStore {
     public void add(String name, Path file) throws IOException {
         Path target = path(validateName(name));
         if (Files.exists(target)) {
-            throw new IOException("saved credential (context) " + name + " already exists; run 'fabric context remove "
-                    + name + "' or choose another name");
+            throw new IOException("context " + name
+                    + " already exists; choose another name or run 'fabric context remove " + name + "'");
         }
         OperatorCredentialFile operator = OperatorCredentialFile.read(file);
         AtomicFiles.createDirectory(directory);

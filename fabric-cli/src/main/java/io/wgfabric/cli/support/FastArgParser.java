@@ -24,8 +24,8 @@ public final class FastArgParser {
 
     private static String requireLiteral(String option, String value) {
         if (value.isEmpty() || value.startsWith("-") || value.startsWith("@")) {
-            throw new IllegalArgumentException("option " + option
-                    + " needs a value that does not look like another option (-x) or an argument file (@file)");
+            throw new IllegalArgumentException(
+                    "the value of option " + option + " is missing or starts with '-' or '@'");
         }
         return value;
     }

@@ -13,8 +13,8 @@ public final class ManagerAddressOption {
             paramLabel = "HOST[:PORT]",
             split = ",",
             defaultValue = "${env:FABRIC_MANAGER}",
-            description = "API address of a manager, e.g. m1.example.net:7443. Overrides known addresses; the manager's"
-                    + " certificate is still verified. Repeatable (env FABRIC_MANAGER, comma-separated).")
+            description = "Comma-separated manager addresses to connect to, e.g. m1.example.net:7443."
+                    + " Default: FABRIC_MANAGER, or the saved addresses.")
     private @Nullable List<String> managers;
 
     @SuppressWarnings("StringSplitter") // like picocli, ignores a trailing comma

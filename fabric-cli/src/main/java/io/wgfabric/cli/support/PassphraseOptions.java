@@ -26,9 +26,8 @@ public final class PassphraseOptions implements PassphraseProvider {
     @Option(
             names = "--passphrase-file",
             paramLabel = "FILE",
-            description = "File whose first line is the passphrase for sealing.key,"
-                    + " the key that encrypts the cluster's secrets."
-                    + " Default: the value of " + ENV_VARIABLE + ", or else a prompt if the key has a passphrase.")
+            description = "File whose first line is the passphrase for sealing.key. Default: $" + ENV_VARIABLE
+                    + ", or a prompt.")
     private @Nullable Path file;
 
     @Override

@@ -54,9 +54,8 @@ class DoctorTest extends ClusterTestBase {
                         "port nothing is listening on " + port + "/tcp: start the manager: fabric server run",
                         "port nothing is listening on " + server.settings().replicationPort()
                                 + "/tcp: start the manager: fabric server run",
-                        "manager no response from 127.0.0.1:" + port
-                                + ": start the manager, open"
-                                + " its port, or remove the manager with 'fabric node remove'"),
+                        "manager no response from 127.0.0.1:" + port + ": start the manager at 127.0.0.1:" + port
+                                + " or check its firewall"),
                 failures(diagnose("m1")));
         try (ServerSocket otherProcess = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
             Thread closer = new Thread(() -> acceptAndClose(otherProcess), "another-program");
@@ -85,7 +84,7 @@ class DoctorTest extends ClusterTestBase {
 
         String skew = "clock this host's clock is (59|60) min behind 127.0.0.1:[0-9]+: sync both clocks with NTP.*";
         String invalid = "manager the certificate of manager 127.0.0.1:[0-9]+ is expired or not"
-                + " yet valid according to this host's clock: sync the clocks of this host and that manager with NTP";
+                + " yet valid according to this host's clock: enable NTP on this host and on the managers";
         for (String pattern : List.of(skew, invalid, "certificate this node's certificate is not valid before .*")) {
             assertTrue(failures.stream().anyMatch(line -> line.matches(pattern)), pattern + " not in " + failures);
         }

@@ -72,14 +72,11 @@ class ManagerHealthChecksTest {
         DiagnosticResult down = ManagerHealthChecks.checkReachability(failedReport(0, "unreachable", "no"));
 
         assertSeverity(Severity.FAILED, down);
-        assertEquals(
-                "no response from m2:7443: start the manager, open"
-                        + " its port, or remove the manager with 'fabric node remove'",
-                down.summary());
+        assertEquals("no response from m2:7443: start the manager at m2:7443 or check its firewall", down.summary());
         assertTrue(ManagerHealthChecks.checkReachability(failedReport(0, "untrusted", "unknown CA"))
                 .summary()
-                .startsWith("cannot verify that m2:7443 belongs to this cluster: check"
-                        + " which process is using that port (unknown CA)"));
+                .startsWith("cannot verify that m2:7443 belongs to this cluster (unknown CA):"
+                        + " check which process is listening on m2:7443"));
         assertEquals(
                 "m2:7443 rejected the request: node n-1 was removed",
                 ManagerHealthChecks.checkReachability(failedReport(403, "node-removed", "node n-1 was removed"))
@@ -115,8 +112,8 @@ class ManagerHealthChecksTest {
         assertEquals(1, findings.size());
         assertSeverity(Severity.FAILED, findings.get(0));
         assertEquals(
-                "state digests differ at revision 7 (m1 has aaaaaaaaaaaa, m2 has bb, m3 has"
-                        + " aaaaaaaaaaaa): replace the diverged manager (see docs/RUNBOOK.md)",
+                "the managers have different data at revision 7; checksums: m1 has aaaaaaaaaaaa, m2 has bb, m3 has"
+                        + " aaaaaaaaaaaa: replace the diverged manager (see docs/RUNBOOK.md)",
                 findings.get(0).summary());
     }
 
@@ -127,9 +124,7 @@ class ManagerHealthChecksTest {
 
         assertEquals(1, findings.size());
         assertSeverity(Severity.WARNING, findings.get(0));
-        assertTrue(findings.get(0)
-                .summary()
-                .startsWith("m2 is lagging: it has reached revision 7 of the cluster state, but the latest is 9: "));
+        assertTrue(findings.get(0).summary().startsWith("replication is lagging on m2: only at revision 7 of 9: "));
     }
 
     @Test

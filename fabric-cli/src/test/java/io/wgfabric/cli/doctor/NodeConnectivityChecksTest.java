@@ -61,7 +61,7 @@ class NodeConnectivityChecksTest {
                 member("db", "online", pair(new NodeId("n-0000000000003"), "direct", null, null)));
         assertEquals(
                 "FAILED web has had no recent WireGuard handshake with db: allow 51820/udp on db through"
-                        + " firewalls, or set up a relay that both nodes can reach with 'fabric node hub'",
+                        + " firewalls, or run 'fabric node hub' to add a relay",
                 lines.get(2));
         assertEquals("warn db has not reported on its tunnel to web yet: retry in a minute", lines.get(3));
     }

@@ -37,7 +37,7 @@ class NodeHealthChecksTest {
         DiagnosticResult overdue = checkCertificateAtAge(Duration.ofDays(6));
         assertSeverity(Severity.WARNING, overdue);
         assertEquals(
-                "valid until 2026-03-08T00:00:00Z, but renewal is overdue:"
+                "this node's certificate is overdue for renewal and expires at 2026-03-08T00:00:00Z:"
                         + " check the node's log for errors, or start the node: " + START_COMMAND,
                 overdue.summary());
         assertEquals(
@@ -58,9 +58,8 @@ class NodeHealthChecksTest {
                 assertFailed(checkCertificateAtAge(Duration.ofHours(-1))));
         Instant before = NOT_BEFORE.minusSeconds(3600);
         assertEquals(
-                "this node's certificate is not valid before 2026-03-01T00:00:00Z because the clock of the"
-                        + " manager that issued it was ahead: start the node to renew the certificate: "
-                        + START_COMMAND,
+                "this node's certificate is not valid before 2026-03-01T00:00:00Z because a manager's clock was ahead:"
+                        + " start the node to renew the certificate: " + START_COMMAND,
                 assertFailed(NodeHealthChecks.checkCertificate(
                         NOT_BEFORE, NOT_AFTER, before, Duration.ofSeconds(1), START_COMMAND)));
         assertEquals(
@@ -80,7 +79,7 @@ class NodeHealthChecksTest {
                 assertFailed(NodeHealthChecks.checkListener(7443, "--port", PortOwner.OTHER_PROCESS)));
         assertSeverity(Severity.OK, NodeHealthChecks.checkListener(7443, "--port", PortOwner.THIS_MANAGER));
         assertEquals(
-                "replication port m2:7800 is unreachable: start that manager or open the port",
+                "replication port m2:7800 is unreachable: start the manager at m2:7800 or check its firewall",
                 assertFailed(NodeHealthChecks.checkReplication("m2:7800", false)));
     }
 
@@ -91,7 +90,7 @@ class NodeHealthChecksTest {
                 assertFailed(checkInterface(false, false)));
         assertEquals(
                 "WireGuard interface wgf0 does not exist, and another process is using its port 51820/udp:"
-                        + " find that process with 'ss -lunp' and stop it, then run: " + START_COMMAND,
+                        + " stop the process on 51820/udp (see 'ss -lunp'), then run: " + START_COMMAND,
                 assertFailed(checkInterface(false, true)));
         assertEquals(
                 "wgf0 exists, but nothing is listening on 51820/udp: start the node: " + START_COMMAND,
@@ -123,7 +122,8 @@ class NodeHealthChecksTest {
     @Test
     void failsIfMtuExceedsLinkMtu() {
         assertEquals(
-                "MTU 1420 of wgf0 is too large to tunnel over eth0 with MTU 1450: ip link set dev wgf0 mtu 1370",
+                "packets from WireGuard interface wgf0 (MTU 1420) are too large for interface eth0 (MTU 1450):"
+                        + " ip link set dev wgf0 mtu 1370",
                 assertFailed(NodeHealthChecks.checkMtu(underlay(1420, 1450, false), null)));
         assertSeverity(Severity.OK, NodeHealthChecks.checkMtu(underlay(1440, 1500, false), null));
         assertSeverity(Severity.FAILED, NodeHealthChecks.checkMtu(underlay(1440, 1500, true), null));

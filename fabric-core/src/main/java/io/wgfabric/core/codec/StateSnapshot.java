@@ -136,8 +136,9 @@ record StateSnapshot(
     private static CompletedRequest toCompletedRequest(IdempotencyTable table, IdempotencyTable.RequestKey key) {
         IdempotencyTable.StoredOutcome entry = table.outcomes().get(key);
         if (entry == null) {
-            throw new IllegalStateException("cannot write the state snapshot: request " + key
-                    + " is recorded as completed, but its result is missing");
+            throw new IllegalStateException(
+                    "internal error: cannot write a snapshot because the stored response to request " + key
+                            + " is missing");
         }
         return new CompletedRequest(key, entry.fingerprint(), entry.outcome(), entry.time());
     }

@@ -89,8 +89,7 @@ public final class ManagerEncryptionKey {
             return suite().setupBaseR(point, keyPair, info(purpose)).open(new byte[0], ciphertext);
         } catch (InvalidCipherTextException | RuntimeException e) {
             throw new CryptoException(
-                    "cannot decrypt the cluster's new encryption key: it is corrupt or was meant for another manager",
-                    e);
+                    "this manager cannot decrypt its copy of the key that protects the cluster's secrets", e);
         }
     }
 

@@ -36,7 +36,7 @@ public final class PinnedTrustManager extends X509ExtendedTrustManager {
     private void check(X509Certificate[] chain) throws CertificateException {
         X509Certificate pinned = CaPin.find(pin, Arrays.asList(chain))
                 .orElseThrow(() -> new CertificateException(
-                        "server's CA does not match the join token; it belongs to a different cluster"));
+                        "the server and the join token belong to different clusters: their CAs do not match"));
         new ClusterTrustManager(pinned, cluster, identity -> identity.role() == Role.MGMT, clock)
                 .checkServerTrusted(chain, "UNKNOWN");
         pinnedCa = pinned;

@@ -54,7 +54,7 @@ public final class TrustBundle {
         }
         if (entries.size() == 2
                 && Math.abs(entries.get(0).generation() - entries.get(1).generation()) != 1) {
-            throw new CryptoException("invalid trust bundle: the new CA must be the direct successor of the old CA");
+            throw new CryptoException("the two CAs in a trust bundle must have consecutive version numbers");
         }
         List<TrustAnchor> anchors = new ArrayList<>();
         for (CaCertificate ca : entries) {

@@ -130,8 +130,8 @@ final class NodeKeyRotationController {
         if (late.isEmpty() || late.contains(rotating.id())) {
             return false;
         }
-        String message = "Nodes {0} did not apply a WireGuard key rotation step within {1} s;"
-                + " rotations will not wait for these nodes until they catch up";
+        String message =
+                "Nodes {0} did not apply a WireGuard key change within {1} s; key rotations continue without them";
         LOGGER.log(Level.WARNING, message, late, PHASE_TIMEOUT.toSeconds());
         return stragglers.addAll(late);
     }
@@ -172,10 +172,9 @@ final class NodeKeyRotationController {
                 .submit(request, new AdvanceRotation(node.id(), rotation.phase(), abort))
                 .thenAccept(outcome -> {
                     if (outcome instanceof CommandOutcome.Accepted && !unconverged.isEmpty()) {
-                        String message =
-                                "Continuing the WireGuard key rotation of node {0} without waiting for nodes {2},"
-                                        + " which have not yet applied rotation phase {1}";
-                        LOGGER.log(Level.INFO, message, node.id(), rotation.phase(), unconverged);
+                        String message = "Continuing the WireGuard key rotation of node {0} without"
+                                + " waiting for lagging nodes {1}";
+                        LOGGER.log(Level.INFO, message, node.id(), unconverged);
                     }
                 });
     }

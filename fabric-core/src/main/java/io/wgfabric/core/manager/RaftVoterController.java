@@ -66,7 +66,7 @@ final class RaftVoterController {
     private static CompletionStage<?> logVoterChange(String action, String voter, CompletionStage<Void> change) {
         return change.whenComplete((done, failure) -> {
             if (failure == null) {
-                LOGGER.log(Level.INFO, "Raft voter change completed: {0} {1}", action, voter);
+                LOGGER.log(Level.INFO, "Completed the request to {0} Raft voter {1}", action, voter);
             } else {
                 String message = "Failed to {0} Raft voter {1}; will retry: {2}";
                 LOGGER.log(Level.DEBUG, message, action, voter, failure.getMessage());

@@ -121,7 +121,7 @@ public final class SigningKeyRotation {
         Bytes activeCertificate = Netmap.caCertificates(view).get(0).certificate();
         if (!Certificates.encode(ca.certificate()).equals(activeCertificate)) {
             throw new CommandRejectedException(new CommandRejection(
-                    Reason.SEALING_OUTDATED, "this manager cannot decrypt the latest CA key yet; retry the request"));
+                    Reason.SEALING_OUTDATED, "this manager has not loaded the latest CA key yet; retry shortly"));
         }
         return ca;
     }

@@ -65,8 +65,7 @@ public final class NetmapVerifier {
                 verified = applyDelta(verified, delta, minSignerGeneration);
             }
         } catch (MissedNetmapDeltaException e) {
-            throw new CryptoException(
-                    "cannot apply a network configuration update: it is based on a different configuration", e);
+            throw new CryptoException("cannot apply a network configuration update: an earlier update is missing", e);
         }
         return verified;
     }
@@ -115,8 +114,8 @@ public final class NetmapVerifier {
             signer.checkValidity(Date.from(clock.instant()));
             requireNotRetired(base.generation(), minSignerGeneration);
             if (!signed.isSignedBy(signer.getPublicKey(), base.header())) {
-                throw new CryptoException("network configuration update was altered, forged or signed with another key:"
-                        + " its signature does not match the expected signer " + base.signer());
+                throw new CryptoException(
+                        "network configuration update has an invalid signature; expected signer: " + base.signer());
             }
             return applyVerified(base, JsonRecordCodec.read(signed.payload(), NetmapDelta.class));
         } catch (CryptoException | MissedNetmapDeltaException e) {
@@ -132,8 +131,8 @@ public final class NetmapVerifier {
             throw new CryptoException("netmap delta is for a different cluster: " + delta.cluster());
         }
         if (!current.stateVersion().isBefore(delta.stateVersion())) {
-            throw new CryptoException("received a delayed or replayed netmap delta: " + delta.stateVersion()
-                    + " is not newer than " + current.stateVersion() + ", which this node already has");
+            throw new CryptoException("received an outdated network configuration update (" + delta.stateVersion()
+                    + "); this node already has " + current.stateVersion());
         }
         Netmap header = delta.header();
         if (header != null && !header.trustFields().equals(current.trustFields())) {
@@ -141,9 +140,8 @@ public final class NetmapVerifier {
                     + "trusted CAs); only a full netmap may do that");
         }
         if (delta.epoch() != current.epoch() || current.revision().isBefore(delta.previous())) {
-            throw new MissedNetmapDeltaException("this node missed a network configuration update: the node is at "
-                    + current.stateVersion() + ", but the update that it received requires revision " + delta.previous()
-                    + " of epoch " + delta.epoch());
+            throw new MissedNetmapDeltaException(
+                    "this node missed a network configuration update after " + current.stateVersion());
         }
         NetmapWithDigest next = base.digested().apply(delta);
         if (!next.digest().equals(delta.digest())) {
@@ -155,8 +153,8 @@ public final class NetmapVerifier {
 
     private static void requireNotRetired(int generation, int minSignerGeneration) {
         if (generation < minSignerGeneration) {
-            throw new CryptoException("network configuration is signed with a retired key (version " + generation
-                    + "); the oldest trusted signing key is version " + minSignerGeneration);
+            throw new CryptoException("network configuration is signed with retired key version " + generation
+                    + "; expected key version " + minSignerGeneration + " or newer");
         }
     }
 
@@ -187,13 +185,10 @@ public final class NetmapVerifier {
                 throw new CryptoException("netmap is for a different cluster: " + netmap.cluster());
             }
             if (netmap.minSignerGeneration() > generation) {
-                throw new CryptoException(
-                        "netmap is invalid: it is signed with a key that the netmap itself declares retired");
+                throw new CryptoException("invalid network configuration: it is signed with a retired key");
             }
             if (!chainsTo(chain, trustBundleAfter(netmap, trusted))) {
-                throw new CryptoException(
-                        "network configuration is invalid: its list of trusted CAs omits the CA that certified"
-                                + " its signer");
+                throw new CryptoException("invalid network configuration: it does not list its signer's CA as trusted");
             }
             return new VerifiedNetmap(NetmapWithDigest.of(netmap), chain, generation);
         } catch (CryptoException e) {

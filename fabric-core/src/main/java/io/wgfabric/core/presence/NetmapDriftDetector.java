@@ -127,9 +127,8 @@ public final class NetmapDriftDetector {
         if (!mismatch.reported() && !mismatch.since().plus(GRACE_PERIOD).isAfter(now)) {
             mismatches.put(source, new Mismatch(mismatch.since(), description, true));
             driftCount.increment();
-            String message = "Network configuration of node {0} has been outdated or wrong for {2} s ({1})."
-                    + " Check the node''s connection to the managers. If it works, check whether"
-                    + " a compromised manager is withholding or forging updates";
+            String message = "Node {0} has lacked the current network configuration for {2} s ({1});"
+                    + " check for a connection problem or a compromised manager";
             LOGGER.log(Level.WARNING, message, source.node(), description, GRACE_PERIOD.toSeconds());
         }
     }
@@ -142,8 +141,8 @@ public final class NetmapDriftDetector {
         long increase = previous == null || total < previous ? total : total - previous;
         rejectedCount.add(increase);
         if (increase > 0 && (previous == null || previous == 0 || total < previous)) {
-            String message = "Node {0} rejected {1} configuration updates as modified, outdated or not meant for it; a"
-                    + " manager or the connection may be compromised. See the agent log on that node";
+            String message =
+                    "Node {0} rejected {1} invalid configuration updates; check its agent log for signs of tampering";
             LOGGER.log(Level.WARNING, message, node, total);
         }
     }

@@ -83,8 +83,8 @@ public final class NodePresenceTracker {
         TunnelReportGossip {
             Objects.requireNonNull(node);
             if (pairs.size() > Heartbeat.MAX_PAIRS) {
-                throw new IllegalArgumentException("gossip message from another manager must contain at most "
-                        + Heartbeat.MAX_PAIRS + " tunnel status reports per node");
+                throw new IllegalArgumentException("another manager sent more than " + Heartbeat.MAX_PAIRS
+                        + " tunnel status reports for one node");
             }
             pairs = List.copyOf(pairs);
         }

@@ -210,7 +210,8 @@ public final class FabricStateReplica implements Fabric {
     }
 
     private CompletionStage<CommandOutcome> denied() {
-        CommandRejection rejection = new CommandRejection(Reason.NOT_ALLOWED, "denied by the application's authorizer");
+        CommandRejection rejection = new CommandRejection(
+                Reason.NOT_ALLOWED, "permission denied by the host application's authorization check");
         return CompletableFuture.completedFuture(new CommandOutcome.Rejected(state.revision(), rejection));
     }
 

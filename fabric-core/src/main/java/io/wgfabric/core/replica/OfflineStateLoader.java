@@ -45,7 +45,6 @@ public final class OfflineStateLoader implements ReplicatedStateMachine {
 
     @Override
     public void onHalt(Throwable cause) {
-        throw new IllegalStateException(
-                "offline replay of the Raft log stopped because the state machine failed", cause);
+        throw new IllegalStateException("cannot rebuild the cluster state from the stored Raft log", cause);
     }
 }

@@ -158,10 +158,7 @@ final class AddressAllocationHandler {
         if (GatewaySettings.RESERVED_NAME.equals(owner)
                 && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.SITES)) {
             return addressTaken(
-                    address,
-                    "cannot release address %s: it is the gateway address in the "
-                            + "configuration files of agentless WireGuard clients",
-                    address);
+                    address, "cannot release address %s: agentless devices use it to reach the cluster", address);
         }
         if (owner != null) {
             tx.addresses = allocator.unreserve(address);
@@ -180,8 +177,7 @@ final class AddressAllocationHandler {
         }
         AddressAllocator.AddressHold coolDown = allocator.activeHold(address, tx.time);
         if (coolDown == null) {
-            String template = "cannot release address %s: it is neither reserved nor"
-                    + " waiting to be reused; see 'fabric ipam list'";
+            String template = "cannot release address %s: it is not reserved; see 'fabric ipam list'";
             return rejected(address, Reason.ADDRESS_UNKNOWN, template, address);
         }
         tx.addresses = allocator.endCoolDown(address);

@@ -96,14 +96,12 @@ public final class AgentlessDeviceHandler {
             // key.
             if (command.secret() == null || (current != null && tx.actor.kind() == Actor.Kind.SYSTEM)) {
                 return TemplatedMessage.of(
-                        "another request changed the WireGuard server key that agentless devices connect to;"
-                                + " retry this request");
+                        "another request changed the settings for agentless devices; retry this request");
             }
             if (!command.devices().isEmpty() && countDevices(tx) > 0) {
                 return TemplatedMessage.of(
-                        "cannot import this WireGuard server: the cluster's existing WireGuard clients use a"
-                                + " different server key and would be disconnected; remove them first, or skip the"
-                                + " import and use 'fabric device add'");
+                        "importing a WireGuard server would disconnect the existing agentless devices;"
+                                + " remove them first");
             }
         }
         int port = command.shared().port();
@@ -143,10 +141,7 @@ public final class AgentlessDeviceHandler {
         }
         if (secret.length() == 0 || secret.length() > MAX_SEALED_BYTES) {
             return rejected(
-                    name,
-                    Reason.INVALID,
-                    "a WireGuard private key or pre-shared key must be 1 to %s bytes long after" + " encryption",
-                    MAX_SEALED_BYTES);
+                    name, Reason.INVALID, "an encrypted WireGuard key must be 1 to %s bytes long", MAX_SEALED_BYTES);
         }
         tx.secrets = tx.secrets.plus(name, secret);
         return null;
@@ -230,8 +225,8 @@ public final class AgentlessDeviceHandler {
         boolean usesDefaults = device.routes().isEmpty() && device.addresses().isEmpty();
         if (tx.actor.kind() == Actor.Kind.TOKEN
                 && !(usesDefaults && token != null && token.text().equals(tx.actor.id()))) {
-            String message = "only an operator can choose the routes or addresses of a WireGuard client; omit them"
-                    + " when you add the client with a join token";
+            String message = "choosing an agentless device's routes or addresses requires an operator credential,"
+                    + " not a join token";
             return rejected(device.id(), Reason.NOT_ALLOWED, message);
         }
         return token == null ? null : TokenHandler.validate(tx, token, Role.DEVICE);
@@ -245,8 +240,7 @@ public final class AgentlessDeviceHandler {
             return rejected(device.id(), Reason.INVALID, message);
         }
         if (settings.key().equals(device.key())) {
-            String message = "this is the public key of the cluster's WireGuard server; specify the public key of"
-                    + " the client that you are adding";
+            String message = "the cluster already uses the given public key; specify the device's own public key";
             return rejected(device.id(), Reason.KEY_TAKEN, message);
         }
         if (countDevices(tx) >= ClusterLimits.MAX_DEVICES) {
@@ -299,8 +293,7 @@ public final class AgentlessDeviceHandler {
             return rejected(
                     command.gateway(),
                     Reason.NODE_WRONG_STATE,
-                    "cannot route agentless devices (plain WireGuard clients) through this node: it is"
-                            + " not active, or is not configured to accept their connections");
+                    "the selected node is not an active gateway for agentless devices");
         }
         for (NodeId id : command.devices()) {
             Node device = tx.nodes().get(id);

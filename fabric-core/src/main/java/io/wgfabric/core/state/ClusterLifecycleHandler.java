@@ -46,8 +46,7 @@ final class ClusterLifecycleHandler {
     static CommandHandlerResult recover(StateTransaction tx, RecoverCluster command) {
         Cluster cluster = tx.requireCluster();
         if (command.epoch() != cluster.epoch() + 1) {
-            String template = "cannot recover the cluster: its epoch (recovery counter) is %s and"
-                    + " must increase by exactly 1, but the request specifies %s";
+            String template = "cannot recover the cluster from epoch %s to %s: a recovery must increase the epoch by 1";
             return rejected(command.survivor(), Reason.INVALID, template, cluster.epoch(), command.epoch());
         }
         if (command.reason().length() > ClusterLimits.MAX_REASON_LENGTH) {
@@ -64,8 +63,7 @@ final class ClusterLifecycleHandler {
                 tx.removeNode(
                         node,
                         tx.render(TemplatedMessage.of(
-                                "this manager was removed when the cluster was recovered from another manager;"
-                                        + " reason: %s",
+                                "this manager was removed during disaster recovery of the cluster: %s",
                                 command.reason())));
                 removedManagers.add(node.name() + " (" + node.id() + ")");
             }

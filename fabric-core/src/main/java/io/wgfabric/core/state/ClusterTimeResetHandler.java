@@ -38,7 +38,8 @@ final class ClusterTimeResetHandler {
 
     static CommandHandlerResult set(StateTransaction tx, CommandEnvelope envelope) {
         if (envelope.running() == null || envelope.time().equals(CommandEnvelope.UNKNOWN_TIME)) {
-            String message = "this manager has not yet compared its clock with a majority of managers; retry shortly";
+            String message =
+                    "cannot reset the cluster time until the managers have compared their clocks; retry shortly";
             return rejected(SUBJECT, Reason.INVALID, message);
         }
         Instant before = tx.time;

@@ -29,9 +29,8 @@ final class FeatureLevelUpgradeHandler {
                 subject,
                 Reason.LEVEL_TOO_LOW,
                 outdatedManagers.isEmpty()
-                        ? "this request requires feature level (cluster protocol version) %s, but "
-                                + "the cluster is still at %s; retry shortly, once the leader has raised "
-                                + "the level"
+                        ? "this request needs feature level %s, but the cluster is still upgrading from level %s;"
+                                + " retry shortly"
                         : "this request requires feature level (cluster protocol version) %s, but "
                                 + "the cluster is at %s; upgrade the software on these managers: %s",
                 required,
@@ -49,15 +48,15 @@ final class FeatureLevelUpgradeHandler {
         if (cluster == null || services == null || services.maxFeatureLevel() >= cluster.level()) {
             return null;
         }
-        String template = "the cluster is at feature level (cluster protocol version) %s, but this manager"
-                + " supports only up to level %s; install a newer version";
+        String template = "the cluster uses feature level %s, but this manager supports only level %s;"
+                + " install a newer version";
         return rejected(subject, Reason.LEVEL_TOO_LOW, template, cluster.level(), services.maxFeatureLevel());
     }
 
     static CommandHandlerResult raise(StateTransaction tx, InternalCommand.RaiseLevel command) {
         Cluster cluster = tx.cluster;
         if (cluster == null || command.level() <= cluster.level()) {
-            String message = "cannot raise the cluster's feature level: it is already at or above the requested level";
+            String message = "the requested feature level is already enabled in this cluster";
             return rejected("level " + command.level(), Reason.INVALID, message);
         }
         List<String> outdatedManagers = managersBelow(tx, command.level());

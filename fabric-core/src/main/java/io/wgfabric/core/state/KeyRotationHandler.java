@@ -154,7 +154,7 @@ final class KeyRotationHandler {
         KeyRotation rotation = node.rotation();
         TemplatedMessage message = rotation == null
                 ? TemplatedMessage.of(
-                        "node %s has no key rotation in progress, but the request expected one in phase %s",
+                        "node %s has no key rotation in progress; expected rotation phase %s",
                         node.name(), expectedPhase)
                 : TemplatedMessage.of(
                         "the key rotation of node %s is in phase %s, but the request expected phase %s",

@@ -35,7 +35,7 @@ final class NodeCommandHandler {
             return nodeNotFound(command.node());
         }
         if (node.isManager() != (command.services() != null)) {
-            String message = "a manager must specify its API and Raft addresses, and other nodes must omit them";
+            String message = "API and Raft addresses are required for a manager and not allowed for a peer";
             return rejected(node.id(), Reason.INVALID, message);
         }
         CommandHandlerResult levelRejection = FeatureLevelUpgradeHandler.validate(tx, node.id(), command.services());
@@ -73,8 +73,7 @@ final class NodeCommandHandler {
             return nodeNotFound(command.node());
         }
         if (node.isManager()) {
-            String template = "node %s is a manager and renews its own certificate; run"
-                    + " 'fabric server run' on that node instead";
+            String template = "manager %s renews its own certificate when it starts; start it with 'fabric server run'";
             return rejected(node.id(), Reason.INVALID, template, node.name());
         }
         if (!node.isActive()) {

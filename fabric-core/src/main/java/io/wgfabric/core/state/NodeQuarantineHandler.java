@@ -123,8 +123,7 @@ final class NodeQuarantineHandler {
         if (!node.isQuarantined()
                 || !command.until().equals(node.status().until())
                 || tx.time.isBefore(command.until())) {
-            String template = "cannot automatically release node %s from quarantine: the release time %s has not"
-                    + " been reached or no longer applies";
+            String template = "node %s has no quarantine that expired at %s";
             return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name(), command.until());
         }
         activate(tx, node, tx.render(EXPIRED_CAUSE));

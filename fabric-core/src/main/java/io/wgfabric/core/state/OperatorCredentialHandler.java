@@ -24,7 +24,7 @@ final class OperatorCredentialHandler {
             return rejected(operator.id(), Reason.INVALID, template, ClusterLimits.MAX_TAG_LENGTH);
         }
         if (tx.operators.containsKey(operator.id())) {
-            String message = "this operator ID already exists; generate a new credential";
+            String message = "an operator credential with the same ID already exists; generate a new credential";
             return rejected(operator.id(), Reason.OPERATOR_EXISTS, message);
         }
         if (tx.operators.values().stream().anyMatch(other -> other.name().equals(operator.name()))) {

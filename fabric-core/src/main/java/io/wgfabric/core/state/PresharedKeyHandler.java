@@ -52,10 +52,7 @@ public final class PresharedKeyHandler {
             }
             if (secret.length() == 0 || secret.length() > MAX_BYTES) {
                 return rejected(
-                        subject,
-                        Reason.INVALID,
-                        "the encrypted secret for deriving pre-shared keys must be 1 to %s bytes long",
-                        MAX_BYTES);
+                        subject, Reason.INVALID, "the encrypted PSK secret must be 1 to %s bytes long", MAX_BYTES);
             }
             tx.secrets = tx.secrets.plus(secretName(expectedGeneration), secret);
         }

@@ -35,8 +35,7 @@ final class SealingKeyHandler {
         if (!command.secrets().keySet().equals(tx.secrets.keySet())
                 || !haveValidLengths(command.secrets().values())
                 || !haveValidLengths(command.wrapped().values())) {
-            String message = "cannot rotate the sealing key: the request must contain a re-encrypted"
-                    + " copy of every current cluster secret, and no other secrets";
+            String message = "cannot rotate the sealing key: the cluster's secrets do not match the request; retry";
             return rejected(subject, Reason.INVALID, message);
         }
         TreeMap<NodeId, Node> managers = new TreeMap<>();
@@ -47,8 +46,7 @@ final class SealingKeyHandler {
         }
         for (Node manager : managers.values()) {
             if (manager.services() == null || manager.services().key() == null) {
-                String template = "cannot rotate the sealing key: manager %s has not registered the public key that it"
-                        + " needs to receive the new key; upgrade that manager, and it will register one";
+                String template = "cannot rotate the sealing key until manager %s is upgraded";
                 return rejected(subject, Reason.SEALING_OUTDATED, template, manager.name());
             }
         }

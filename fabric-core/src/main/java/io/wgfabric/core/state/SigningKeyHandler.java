@@ -89,8 +89,7 @@ public final class SigningKeyHandler {
         if (isCa
                 ? !hasValidLength(cross) || !hasValidLength(signer)
                 : cross != null || signer != null || command.signerOf() != 0) {
-            String message = "only a new CA key may include certificates, and it needs two: a cross-signed CA"
-                    + " certificate and a certificate for the netmap signing key";
+            String message = "a new CA key requires two certificates; other signing keys must have none";
             return rejected(subject, Reason.INVALID, message);
         }
         int signerGeneration = generationsOf(tx, SigningKeyType.CONFIG).used();
@@ -143,7 +142,7 @@ public final class SigningKeyHandler {
         int revokedCount =
                 command.key() == SigningKeyType.CONFIG ? 0 : TokenHandler.revokeCreatedUpTo(tx, generations.since());
         TemplatedMessage detail = TemplatedMessage.of(
-                revokedCount == 0 ? "retired" : "retired the old key and revoked %s join tokens that depend on it",
+                revokedCount == 0 ? "retired" : "retired the previous signing key and revoked %s join tokens",
                 revokedCount);
         return updateGenerations(tx, command.key(), generations.withOldRetired(tx.time), subject, detail);
     }
@@ -186,8 +185,8 @@ public final class SigningKeyHandler {
         return rejected(
                 subject,
                 Reason.SIGNING_KEY_OUTDATED,
-                "this step of the signing key rotation is already done or out of order (active key"
-                        + " version %s, oldest %s, newest %s); see 'fabric key list'",
+                "the request does not match the current signing key versions (active %s, oldest %s, newest %s);"
+                        + " see 'fabric key list'",
                 generations.used(),
                 generations.oldest(),
                 generations.newest());

@@ -44,15 +44,14 @@ final class SubnetRoutingHandler {
         Cluster cluster = tx.requireCluster();
         boolean hubTopology = command.policy().topology() == Topology.HUB;
         if (hubTopology && tx.nodes().values().stream().noneMatch(SubnetRoutingHandler::isHub)) {
-            String message = "the hub topology requires a hub; make a reachable node a hub with 'fabric node hub'";
+            String message = "the hub-and-spoke topology needs at least one hub; choose one with 'fabric node hub'";
             return rejected("mesh", Reason.INVALID, message);
         }
         if (!hubTopology
                 && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.TENANTS)
                 && TenantHandler.hasAnyTenant(cluster)) {
-            String message = "cannot switch to the mesh topology: it lets all nodes see each other, but the access"
-                    + " policy defines tenants (isolated groups of nodes); remove the policy's 'tenant:'"
-                    + " rules first";
+            String message =
+                    "the mesh topology cannot isolate tenants; remove the 'tenant:' rules from the access policy first";
             return rejected("mesh", Reason.INVALID, message);
         }
         tx.cluster = cluster.withMeshSettings(command.policy());
@@ -204,8 +203,9 @@ final class SubnetRoutingHandler {
         for (Prefix network : command.networks()) {
             if (FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
                     && pools(tx).contains(network)) {
-                String template = "%s is the cluster's own address pool and cannot be approved as a subnet route; if"
-                        + " you want %s to relay traffic between cluster nodes, run 'fabric node hub %s'";
+                String template =
+                        "%s is the cluster's address pool, not a subnet route; to let %s relay cluster traffic,"
+                                + " run 'fabric node hub %s'";
                 return rejected(node.id(), Reason.INVALID, template, network, node.name(), node.name());
             }
             if (!node.routing().offered().contains(network)) {

@@ -132,7 +132,7 @@ final class TokenHandler {
                         || grace.compareTo(ClusterLimits.MIN_EPHEMERAL_GRACE) < 0
                         || grace.compareTo(ClusterLimits.MAX_EPHEMERAL_GRACE) > 0)) {
             return TemplatedMessage.of(
-                    "a grace period applies only to ephemeral nodes and must be between %s seconds and %s days",
+                    "an offline grace period requires an ephemeral token and a value from %s seconds to %s days",
                     ClusterLimits.MIN_EPHEMERAL_GRACE.toSeconds(), ClusterLimits.MAX_EPHEMERAL_GRACE.toDays());
         }
         if (command.address() != null && command.uses() != 1) {

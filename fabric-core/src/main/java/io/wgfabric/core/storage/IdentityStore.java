@@ -68,8 +68,7 @@ public final class IdentityStore {
             boolean manager = Files.exists(path.resolve("settings.json"));
             throw new IOException(
                     manager
-                            ? path + " is a manager's data directory, but this command needs a peer's;"
-                                    + " use the 'fabric node' commands to administer a manager"
+                            ? path + " is a manager's data directory; this command works only on peers"
                             : "no joined node found in " + path
                                     + "; join a cluster first, or specify the data directory with --data");
         }

@@ -170,10 +170,8 @@ public final class ApiRequests {
                         + " and 'roles'; each entry of 'scopes' must be a string");
             }
             if (toString().contains(OperatorCredential.PREFIX)) {
-                throw new IllegalArgumentException(
-                        "identity provider settings contain a secret API credential (starting with '"
-                                + OperatorCredential.PREFIX
-                                + "'); remove it, because these settings are not kept secret");
+                throw new IllegalArgumentException("identity provider settings must not contain an operator credential;"
+                        + " remove the value that starts with '" + OperatorCredential.PREFIX + "'");
             }
             Map<String, Operator.AccessLevel> parsed = new TreeMap<>();
             roles.forEach((group, access) -> parsed.put(group, Operator.AccessLevel.parse(access)));

@@ -120,28 +120,29 @@ public record Heartbeat(
     public Heartbeat {
         Objects.requireNonNull(applied);
         Objects.requireNonNull(settled);
-        if ((digest != null && digest.length() != SHA256_BYTES) || (refused != null && refused < 0)) {
-            throw new IllegalArgumentException("invalid heartbeat: the netmap digest is not " + SHA256_BYTES
-                    + " bytes long, or the count of rejected netmaps is negative");
-        }
-        if (version.length() > MAX_LENGTH || backend.length() > MAX_LENGTH || peers < 0 || epoch < 0) {
-            throw new IllegalArgumentException("heartbeat fields 'version' and 'backend' must be at most " + MAX_LENGTH
-                    + " characters; fields 'peers' and 'epoch' must not be negative");
-        }
-        if (awaits != null && awaits.size() > MAX_AWAITED) {
-            throw new IllegalArgumentException("heartbeat lists more than " + MAX_AWAITED
-                    + " peers with a pending WireGuard handshake (field 'awaits')");
-        }
-        if (pairs != null && pairs.size() > MAX_PAIRS) {
-            throw new IllegalArgumentException(
-                    "heartbeat must contain at most " + MAX_PAIRS + " tunnel status reports");
-        }
-        if (open != null && open.length() > MAX_REASON_LENGTH) {
-            throw new IllegalArgumentException("invalid heartbeat: the reason for not enforcing the access policy"
-                    + " (field 'open') must be at most " + MAX_REASON_LENGTH + " characters long");
-        }
+        require(digest == null || digest.length() == SHA256_BYTES, "heartbeat field 'digest' must be a SHA-256 hash");
+        require(refused == null || refused >= 0, "heartbeat field 'refused' must not be negative");
+        require(peers >= 0 && epoch >= 0, "heartbeat fields 'peers' and 'epoch' must not be negative");
+        require(
+                version.length() <= MAX_LENGTH && backend.length() <= MAX_LENGTH,
+                "heartbeat fields 'version' and 'backend' must be at most " + MAX_LENGTH + " characters");
+        require(
+                awaits == null || awaits.size() <= MAX_AWAITED,
+                "heartbeat must list at most " + MAX_AWAITED + " pending WireGuard handshakes");
+        require(
+                pairs == null || pairs.size() <= MAX_PAIRS,
+                "heartbeat must contain at most " + MAX_PAIRS + " tunnel status reports");
+        require(
+                open == null || open.length() <= MAX_REASON_LENGTH,
+                "heartbeat field 'open' must be at most " + MAX_REASON_LENGTH + " characters");
         awaits = awaits == null ? null : List.copyOf(awaits);
         pairs = pairs == null ? null : List.copyOf(pairs);
+    }
+
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalArgumentException(message);
+        }
     }
 
     public Heartbeat(long epoch, Revision applied, Revision settled, String version, String backend, int peers) {

@@ -97,7 +97,7 @@ class NetmapVerifierTest {
     @Test
     void rejectsReplayedDelta() {
         VerifiedNetmap next = verifier.applyDelta(current, line, 1);
-        assertRejected("is not newer than revision 11 of epoch 1", () -> verifier.applyDelta(next, line, 1));
+        assertRejected("already has revision 11 of epoch 1", () -> verifier.applyDelta(next, line, 1));
     }
 
     @Test
@@ -111,7 +111,7 @@ class NetmapVerifierTest {
         NetmapSigner foreignSigner = TestNetmaps.signer(
                 other, 1, CertificateAuthority.create(other, KeyPairs.generateP256(), TestNetmaps.NOW));
         assertRejected(
-                "altered, forged or signed with another key",
+                "invalid signature",
                 () -> verifier.applyDelta(current, foreignSigner.sign(foreign).line(), 1));
     }
 
@@ -119,7 +119,7 @@ class NetmapVerifierTest {
     void newSignerMustSendFullNetmapFirst() {
         NetmapSigner second = TestNetmaps.signer(TestNetmaps.CLUSTER, 2, TestNetmaps.CA);
         String secondLine = second.sign(delta(10, 3, 11, 4)).line();
-        assertRejected("does not match the expected signer", () -> verifier.applyDelta(current, secondLine, 1));
+        assertRejected("invalid signature; expected signer", () -> verifier.applyDelta(current, secondLine, 1));
         VerifiedNetmap secondBase = verifier.verify(SignedNetmap.of(second.sign(mesh(10, 3))), 1);
         assertEquals(
                 new Revision(11),
@@ -128,7 +128,7 @@ class NetmapVerifierTest {
 
     @Test
     void rejectsDeltaFromRetiredSigner() {
-        assertRejected("signed with a retired key", () -> verifier.applyDelta(current, line, 2));
+        assertRejected("signed with retired key version 1", () -> verifier.applyDelta(current, line, 2));
     }
 
     @Test
@@ -187,7 +187,7 @@ class NetmapVerifierTest {
         assertEquals(
                 mesh(12, 5),
                 verifier.verify(new SignedNetmap(base, List.of(line, next)), 1).netmap());
-        assertRejected("a different configuration", () -> verifier.verify(new SignedNetmap(base, List.of(next)), 1));
+        assertRejected("an earlier update is missing", () -> verifier.verify(new SignedNetmap(base, List.of(next)), 1));
         assertRejected("", () -> verifier.verify(new SignedNetmap(base, List.of(line, line)), 1));
     }
 
@@ -201,7 +201,7 @@ class NetmapVerifierTest {
                 verifier.restore(new SignedNetmap(base, List.of(line, next.replace("changed", "chbnged"), next)));
         assertEquals(mesh(11, 4), corrupt.verified().netmap());
         assertEquals(1, corrupt.deltas());
-        assertTrue(String.valueOf(corrupt.error()).contains("altered"), corrupt.error());
+        assertTrue(String.valueOf(corrupt.error()).contains("invalid signature"), corrupt.error());
         SignedNetmap stored = new SignedNetmap(base, List.of("x", next));
         assertEquals(new Revision(12), stored.unverifiedVersion().revision());
     }

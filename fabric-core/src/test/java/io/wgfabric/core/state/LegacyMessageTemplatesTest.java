@@ -63,7 +63,7 @@ class LegacyMessageTemplatesTest {
                 Bytes.sha256(legacyText.getBytes(ISO_8859_1)).toString());
         String currentText = String.join("\n", LegacyMessageTemplates.TEMPLATES.keySet());
         assertEquals(
-                "8e62378bd61b441a5a2ce676064ad77cb8d389d07a8691a604ec0cda5a5971b3",
+                "b074496167ac9852a426a4a98f8179f30d63011f51d245a0c17d02dbf316e44f",
                 Bytes.sha256(currentText.getBytes(ISO_8859_1)).toString());
     }
 

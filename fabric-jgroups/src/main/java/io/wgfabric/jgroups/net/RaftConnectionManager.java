@@ -136,7 +136,7 @@ public final class RaftConnectionManager implements AutoCloseable {
             tick();
         } catch (RuntimeException e) {
             // An uncaught exception would cancel the timer.
-            LOG.log(Level.ERROR, "Periodic connection check failed on member " + self(), e);
+            LOG.log(Level.ERROR, "Raft member " + self() + " failed to check its connections", e);
         }
     }
 

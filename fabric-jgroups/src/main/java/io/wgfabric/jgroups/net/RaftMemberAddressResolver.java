@@ -109,7 +109,7 @@ final class RaftMemberAddressResolver {
             }
             allResolved = resolved.keySet().containsAll(current);
         } catch (RuntimeException e) {
-            LOG.log(Level.WARNING, "Failed to get the list of member addresses", e);
+            LOG.log(Level.WARNING, "Failed to get the addresses of the Raft members", e);
         }
     }
 

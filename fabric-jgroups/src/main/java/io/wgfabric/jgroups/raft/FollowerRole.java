@@ -108,10 +108,9 @@ final class FollowerRole {
     }
 
     private IllegalStateException divergenceError(long index, long term) {
-        return new IllegalStateException("log conflict at committed index " + index + " (leader's term " + term
-                + ", local term " + core.log.term(index)
-                + "): this member's data has diverged or is from another cluster. Remove this member from"
-                + " the voters, move its data directory aside and rejoin the cluster");
+        return new IllegalStateException("this Raft member's log has diverged at committed index " + index + " (term "
+                + core.log.term(index) + ", expected " + term
+                + "); remove the member, then rejoin the cluster with an empty data directory");
     }
 
     /**

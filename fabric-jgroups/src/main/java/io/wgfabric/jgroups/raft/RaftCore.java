@@ -286,8 +286,8 @@ public final class RaftCore {
      */
     void truncateFrom(long index) {
         if (index <= commitIndex) {
-            throw new IllegalStateException("log conflict at index " + index + ", at or below commit index "
-                    + commitIndex + ": this member's committed entries differ from the leader's log");
+            throw new IllegalStateException("cannot truncate the Raft log at index " + index + ": entries up to "
+                    + commitIndex + " are committed");
         }
         log.truncateFrom(index);
         configurations.tailMap(index, true).clear();

@@ -43,7 +43,7 @@ final class ClusterBootstrapper {
         } else {
             LOG.log(
                     Level.WARNING,
-                    "Member {0} is joining the existing cluster instead of bootstrapping a new one",
+                    "Raft member {0} is joining the existing cluster instead of bootstrapping a new one",
                     self);
         }
     }

@@ -91,7 +91,7 @@ public final class FabricRaftProtocol extends RAFT {
         if (duplicatesInView(newView)) {
             LOG.log(
                     Level.WARNING,
-                    "Duplicate member ID in JGroups view {0}: a member just restarted, or two share an ID",
+                    "Duplicate Raft member ID in {0}; ignore this if a member has just restarted",
                     newView);
         }
     }

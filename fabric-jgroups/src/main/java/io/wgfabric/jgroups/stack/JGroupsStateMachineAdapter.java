@@ -58,6 +58,9 @@ public final class JGroupsStateMachineAdapter implements ReplicatedStateMachine 
     @Override
     public void onHalt(Throwable cause) {
         String type = machine.getClass().getName();
-        LOG.log(System.Logger.Level.ERROR, "Raft member halted; state machine {0} will receive no more commands", type);
+        LOG.log(
+                System.Logger.Level.ERROR,
+                "Raft halted after a fatal error; state machine {0} will receive no more commands",
+                type);
     }
 }

@@ -256,8 +256,7 @@ public final class LogApplier implements Runnable {
         if (failures == 1) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "Cannot write snapshot: {0}. Free up disk space, or the log will grow until the"
-                            + " disk is full and this member halts. Retrying at least every 10 minutes",
+                    "Cannot write snapshot: {0}. Free up disk space before the Raft log fills the disk",
                     cause.getMessage());
         }
     }

@@ -11,8 +11,7 @@ final class NoLeaderErrorFormatter {
     static String of(RaftMemberStatus status) {
         int voters = status.voters().size();
         if (voters == 0) {
-            return "this manager has not received the Raft log yet and has no"
-                    + " known leader; writes are rejected until it catches up";
+            return "this manager has not received the Raft log from a leader yet; retry shortly";
         }
         SortedSet<String> unreachable = new TreeSet<>(status.voters());
         unreachable.removeAll(status.connected());

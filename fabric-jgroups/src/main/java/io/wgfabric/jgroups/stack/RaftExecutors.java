@@ -80,7 +80,7 @@ final class RaftExecutors {
             try {
                 var unused = timer.schedule(task, tickMillis, TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException e) {
-                LOG.log(System.Logger.Level.DEBUG, "Not scheduling a timer tick: member {0} is closed", self);
+                LOG.log(System.Logger.Level.DEBUG, "Not scheduling a timer: Raft member {0} has shut down", self);
             }
         }
     }
@@ -89,7 +89,7 @@ final class RaftExecutors {
         try {
             task.run();
         } catch (RuntimeException e) {
-            LOG.log(System.Logger.Level.ERROR, "Timer task or listener failed on member " + self, e);
+            LOG.log(System.Logger.Level.ERROR, "A background task failed on Raft member " + self, e);
         }
     }
 

@@ -111,7 +111,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
             try {
                 result = JGroupsStack.createChannel(self, transport, connections::connected, raft);
             } catch (Exception e) {
-                String message = "member " + self + " cannot create its JGroups channel: " + e.getMessage();
+                String message = "Raft member " + self + " cannot set up JGroups messaging: " + e.getMessage();
                 throw new ReplicatedLogException(Outcome.NOT_APPLIED, message, e);
             }
             channel = result;

@@ -305,8 +305,7 @@ public final class RaftProposalTracker {
                 outcomeUnknown = proposal.sentTerm != 0 && proposal.sentTerm <= meta.term();
             }
             if (outcomeUnknown && remove(requestId) != null) {
-                String message = "cannot tell whether the command was committed, because this member"
-                        + " caught up from a snapshot; retry with the same request ID";
+                String message = "cannot tell whether the command was committed; retry with the same request ID";
                 fail(proposal.future, new ReplicatedLogException(Outcome.UNKNOWN, message));
             }
         });

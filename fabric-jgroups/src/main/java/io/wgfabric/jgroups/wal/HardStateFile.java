@@ -96,8 +96,8 @@ final class HardStateFile {
         vote = (flags & VOTED) != 0 ? votedFor : null;
         probation = (flags & PROBATION) != 0;
         if (!storedOwner.equals(owner)) {
-            throw new IOException(disk + "/" + file + ": data belongs to '" + storedOwner + "', not '" + owner
-                    + "'; give this member its own data directory, or start it with its original ID");
+            throw new IOException(disk + "/" + file + " belongs to Raft member '" + storedOwner + "', not '" + owner
+                    + "'; give each member its own data directory");
         }
     }
 

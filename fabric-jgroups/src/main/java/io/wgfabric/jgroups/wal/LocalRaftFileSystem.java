@@ -37,8 +37,7 @@ final class LocalRaftFileSystem implements RaftFileSystem {
         }
         if (fileLock == null) {
             channel.close();
-            throw new IOException(
-                    directory + " is in use by another process or member; each member needs its own data directory");
+            throw new IOException(directory + " is already in use; give each Raft member its own data directory");
         }
         return new LocalRaftFileSystem(directory, channel);
     }

@@ -81,8 +81,8 @@ public final class SnapshotStore {
         try {
             long free = disk.freeBytes();
             if (state.length > free / 2) { // leave room for the log to grow during the write
-                throw new IOException("snapshot of " + state.length + " bytes would use more than half of the " + free
-                        + " free bytes");
+                throw new IOException("not enough disk space for a snapshot: " + 2L * state.length
+                        + " bytes are required, but only " + free + " are free");
             }
             return replace(meta, state);
         } catch (IOException e) {

@@ -30,7 +30,7 @@ class FullDiskTest {
             byte[] large = new byte[300 << 10];
             IOException failure =
                     assertThrows(IOException.class, () -> wal.snapshots().write(SNAPSHOT, large));
-            assertTrue(String.valueOf(failure.getMessage()).contains("more than half"), failure.getMessage());
+            assertTrue(String.valueOf(failure.getMessage()).contains("not enough disk space"), failure.getMessage());
             assertNull(wal.snapshots().latest());
             wal.append(List.of(RaftEntry.noop(2, 1)), 0);
 

@@ -255,7 +255,9 @@ class WriteAheadLogTest {
     void rejectsDataOfAnotherMember() throws IOException {
         open().close();
         IOException failure = assertThrows(IOException.class, () -> WriteAheadLog.open(directory, "cluster/b"));
-        assertTrue(String.valueOf(failure.getMessage()).contains("belongs to 'cluster/a'"), failure.getMessage());
+        assertTrue(
+                String.valueOf(failure.getMessage()).contains("belongs to Raft member 'cluster/a'"),
+                failure.getMessage());
     }
 
     @Test

@@ -86,8 +86,7 @@ final class AgentlessDeviceResource {
                     .orElseThrow(() -> new ProblemDetailsException(
                             403,
                             CommandRejection.Reason.NOT_ALLOWED,
-                            "this node is not a gateway for agentless devices, so it may not fetch"
-                                    + " the WireGuard keys for their tunnels"));
+                            "only a gateway node may fetch the WireGuard keys for agentless devices"));
             exchange.sendJson(200, keys);
         } catch (CryptoException e) {
             throw NodeResource.secretsUnavailable();

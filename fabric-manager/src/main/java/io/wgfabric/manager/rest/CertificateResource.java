@@ -19,8 +19,7 @@ final class CertificateResource {
         CertificateRequest request = exchange.parseBody(CertificateRequest.class);
         X509Certificate[] chain = exchange.request().certificates();
         if (chain == null) {
-            throw new IllegalStateException("cannot renew the certificate: the request was authenticated"
-                    + " as a cluster member but has no TLS client certificate");
+            throw new IllegalStateException("cannot renew the certificate: the request has no TLS client certificate");
         }
         exchange.noStore();
         exchange.sendJson(200, issuer.renew(node(exchange), chain[0].getPublicKey(), request.certificateRequest()));

@@ -99,8 +99,7 @@ final class IpAddressResource {
 
     // Unreachable, because pools are never removed.
     private static IllegalStateException missingAfterCommit() {
-        return new IllegalStateException(
-                "the address pool change was committed, but its result is missing from the cluster state");
+        return new IllegalStateException("internal error: cannot find the address or pool that was just updated");
     }
 
     private static Address parse(String text, String errorMessage) {

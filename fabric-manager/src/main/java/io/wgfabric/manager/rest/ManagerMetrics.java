@@ -77,12 +77,12 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.fabric().log().rejectedMessageCount());
         gauge(
                 "fabric.audit.rejections.pending",
-                "Number of rejected-request summaries waiting to be written to the audit log",
+                "Number of pending audit log entries for rejected requests",
                 c -> c.refusals().pendingCount());
         counter(
                 "fabric.netmap.drifts",
-                "Number of times a node's network configuration was out of date for over "
-                        + NetmapDriftDetector.GRACE_PERIOD.toSeconds() + " seconds",
+                "Number of times a node fell more than " + NetmapDriftDetector.GRACE_PERIOD.toSeconds()
+                        + " seconds behind the cluster's network configuration",
                 c -> c.drift().count());
         counter(
                 "fabric.netmap.rejections",
@@ -98,7 +98,7 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.fabric().clock().skew().map(StatusResource::toSeconds).orElse(0.0));
         gauge(
                 "fabric.state.time.skew.seconds",
-                "How far the newest timestamp in the cluster state is ahead of the managers' clocks, in seconds",
+                "Seconds by which the newest timestamp in the cluster state lies in the future",
                 c -> {
                     Instant clusterTime = c.fabric().clock().clusterTime().orElse(null);
                     return StatusResource.toSeconds(

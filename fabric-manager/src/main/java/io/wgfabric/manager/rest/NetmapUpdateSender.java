@@ -352,7 +352,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
                 }
             }
         } catch (RuntimeException e) {
-            LOGGER.log(Level.WARNING, "Periodic check of the agents' configuration update streams failed", e);
+            LOGGER.log(Level.WARNING, "Failed to check whether the agents are still connected", e);
         }
     }
 

@@ -138,12 +138,9 @@ final class RestRouteTable {
                                         + " otherwise it sends a full netmap.")
                         .produces("application/x-ndjson"),
                 route(POST, "/v1/heartbeat", nodes::heartbeat, NODE, PENDING)
-                        .withSummary("Records a node's heartbeat and returns its observed endpoint.")
-                        .query(
-                                "rest",
-                                boolean.class,
-                                "Set to true to request a longer heartbeat interval. Between heartbeats, the node's open"
-                                        + " connection for configuration updates shows that it is still online.")
+                        .withSummary(
+                                "Records a heartbeat. Returns the node's WireGuard endpoint as this manager sees it.")
+                        .query("rest", boolean.class, "Set to true to request a longer interval between heartbeats.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),
@@ -163,10 +160,9 @@ final class RestRouteTable {
                         .withSummary("Permanently removes a node and revokes its join token."
                                 + " A node can also call this to leave the cluster.")
                         .query("reason", String.class, "Reason for the removal.")
-                        .query("keep-token", boolean.class, "Do not revoke the node's join token."),
+                        .query("keep-token", boolean.class, "Remove the node but keep its join token valid."),
                 route(POST, "/v1/nodes/{id}/keys", nodes::publishKey, ITSELF)
-                        .withSummary("Publishes a new public key for one of a node's two WireGuard interfaces"
-                                + " during key rotation.")
+                        .withSummary("Publishes a node's new WireGuard public key during key rotation.")
                         .accepts(ApiRequests.PublishKeyRequest.class)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/preshared-keys", nodes::presharedKeys, ITSELF)
@@ -200,7 +196,7 @@ final class RestRouteTable {
                         .withSummary("Approves a pending node.")
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/renew", nodes::renew, OPERATOR, MANAGER)
-                        .withSummary("Allows a node to renew its long-expired certificate so that it can reconnect.")
+                        .withSummary("Readmits a node whose certificate expired too long ago to renew automatically.")
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/name", nodes::rename, OPERATOR, MANAGER)
                         .withSummary("Renames a node.")
@@ -224,13 +220,11 @@ final class RestRouteTable {
                         .query(
                                 "same-site",
                                 boolean.class,
-                                "Allow routes that overlap another node's routes, when both nodes reach the same subnet."
-                                        + " This node becomes a standby router for that subnet.")
+                                "Make the node a standby router for subnets that another node already routes.")
                         .accepts(ApiRequests.SetRoutesRequest.class)
                         .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
-                        .withSummary(
-                                "Returns the keys that a gateway node needs to accept WireGuard clients such as phones.")
+                        .withSummary("Returns the WireGuard keys for a node's tunnels to agentless devices.")
                         .returns(AgentlessDeviceMessages.GatewayKeys.class),
                 route(POST, "/v1/devices", devices::add, OPERATOR, MANAGER)
                         .withSummary(
@@ -262,9 +256,8 @@ final class RestRouteTable {
                         .withSummary("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/mesh/pairs", pairs::listForMesh, VIEWER, MANAGER)
-                        .withSummary("Lists each node's tunnels, ordered by node ID. A tunnel is "
-                                + "shown as 'PEER SECONDS' (time since the latest handshake), "
-                                + "'PEER -' (no handshake yet) or 'PEER via RELAY'.")
+                        .withSummary("Lists each node's tunnels. Each tunnel shows its peer and"
+                                + " either its relay or the seconds since the last handshake.")
                         .returnsPage(ApiResponses.NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::update, ADMIN)
                         .withSummary("Updates the topology and the automatic key rotation interval.")
@@ -340,8 +333,7 @@ final class RestRouteTable {
                                 + " secrets) and re-encrypts the secrets with it.")
                         .returns(ApiResponses.SealingKeyRotationResponse.class),
                 route(POST, "/v1/time", status::setTime, ADMIN)
-                        .withSummary("Resets the cluster's clock, which decides when join tokens expire, to the"
-                                + " current time. Use this if a wrong system clock has moved it into the future.")
+                        .withSummary("Corrects the cluster's recorded time. Use this after fixing a manager's clock.")
                         .returns(ApiResponses.SetTimeResponse.class),
                 route(POST, "/v1/operators", operators::create, ADMIN, MANAGER)
                         .withSummary("Creates an API credential for a person or program."
@@ -390,15 +382,11 @@ final class RestRouteTable {
                         .accepts(ApiRequests.ReserveAddressRequest.class)
                         .returns(201, AddressAllocationInfo.class),
                 route(DELETE, "/v1/ipam/addresses/{address}", addresses::release, OPERATOR, MANAGER)
-                        .withSummary("Makes a reserved or recently released IP address available for allocation.")
+                        .withSummary("Frees an IP address that is reserved or still waiting to be reused.")
                         .returns(AddressAllocationInfo.class),
                 route(GET, "/v1/sign-in", sessions::signInOptions, ANYONE)
-                        .withSummary("Returns the caller's session, if any, and the available identity provider.")
-                        .query(
-                                "begin",
-                                String.class,
-                                "Set to 'browser' to start a sign-in at the identity provider. The"
-                                        + " response sets a cookie that ties the sign-in to this browser.")
+                        .withSummary("Returns the caller's sign-in status and the single sign-on settings.")
+                        .query("begin", String.class, "Use begin=browser to start single sign-on in a web browser.")
                         .returns(ApiResponses.SignInOptions.class)
                         .failsWith(424),
                 route(POST, "/v1/sign-in", sessions::redeem, ANYONE)
@@ -413,8 +401,7 @@ final class RestRouteTable {
                         .returns(201, ApiResponses.SignInLink.class)
                         .withoutIdempotencyKey(),
                 route(POST, "/v1/session", sessions::open, VIEWER)
-                        .withSummary("Signs in to the web UI, exchanging the credential"
-                                + " for a session cookie on this manager.")
+                        .withSummary("Signs the caller in to the web UI by setting a session cookie.")
                         .returns(201, ApiResponses.SessionInfo.class)
                         // Each request opens a new session.
                         .withoutIdempotencyKey(),

@@ -49,8 +49,7 @@ final class SigningKeyResource {
         SigningKeyType key = parseKey(exchange);
         Integer generation = exchange.parseBody(RetireKeyRequest.class).generation();
         if (generation == null) {
-            throw invalid("field 'generation' is required: set it to the number of the key to retire,"
-                    + " which GET /v1/signing-keys lists as 'oldest'");
+            throw invalid("field 'generation' is required; use the value of 'oldest' from GET /v1/signing-keys");
         }
         respond(exchange, key, context.signing().retire(exchange.actor(), exchange.requestId(), key, generation));
     }

@@ -314,9 +314,8 @@ final class StatusResource {
         Duration skew = stateTimeSkew(view, clusterTime);
         return skew.compareTo(ClusterClock.MAX_SKEW) <= 0
                 ? null
-                : "the newest timestamp in the cluster state is " + formatDuration(skew)
-                        + " in the future, so join tokens and quarantines may expire late;"
-                        + " if the managers' clocks are correct, run: fabric time set";
+                : "the cluster's recorded time is " + formatDuration(skew)
+                        + " in the future; if the managers' clocks are correct, run: fabric time set";
     }
 
     private static String formatDuration(Duration duration) {

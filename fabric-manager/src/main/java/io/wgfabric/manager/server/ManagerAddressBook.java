@@ -75,7 +75,7 @@ final class ManagerAddressBook {
                 .sorted()
                 .collect(Collectors.joining(", "));
         if (missing.isEmpty() && !log.voters().isEmpty()) {
-            return "waiting for a majority of the managers to respond (all are connected)";
+            return "waiting for a majority of the managers to respond";
         }
         String managers = missing.isEmpty() ? "the other managers" : missing;
         String addresses = String.join(", ", new TreeSet<>(known.replication()));

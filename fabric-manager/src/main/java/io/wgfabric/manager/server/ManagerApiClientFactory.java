@@ -70,8 +70,7 @@ public final class ManagerApiClientFactory {
         try {
             operator.withCa(Certificates.encode(newCa)).write(file);
         } catch (IOException e) {
-            String message = "Cannot save the new cluster CA in the credential file {0} ({1}). Get a new file with"
-                    + " ''fabric operator create'' before the old CA is retired";
+            String message = "Cannot add the new CA to {0}: {1}; replace the file using ''fabric operator create''";
             LOGGER.log(Level.WARNING, message, file, e.getMessage());
         }
     }
@@ -147,10 +146,7 @@ public final class ManagerApiClientFactory {
         } catch (AccessDeniedException e) {
             throw new IOException(denied, e);
         } catch (JacksonException e) {
-            throw new IOException(
-                    "data directory " + dataDirectory
-                            + " is corrupt; restore it from a backup, or specify a credential with --context",
-                    e);
+            throw new IOException("data directory " + dataDirectory + " is corrupt; restore it from a backup", e);
         }
         if (Files.exists(dataDirectory) && !Files.isExecutable(dataDirectory)) {
             throw new IOException(denied);

@@ -213,7 +213,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         Throwable cause = context.fabric().haltCause();
         if (cause != null) {
             stopping = true;
-            LOGGER.log(Level.ERROR, "Stopping the manager because its replica halted: " + cause.getMessage());
+            LOGGER.log(Level.ERROR, "Stopping the manager after a fatal error: " + cause.getMessage());
             onHalt.run();
             return;
         }
@@ -277,9 +277,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         if (since == null) {
             since = now;
             removedAtNanos = since;
-            LOGGER.log(
-                    Level.ERROR,
-                    "This manager was removed from the cluster and will stop once it is no longer a Raft voter");
+            LOGGER.log(Level.ERROR, "This manager was removed from the cluster and will stop shortly");
         }
         RaftMemberStatus log = context.fabric().log().status();
         if (!log.voters().contains(log.self()) || now - since >= DEMOTION_TIMEOUT.toNanos()) {

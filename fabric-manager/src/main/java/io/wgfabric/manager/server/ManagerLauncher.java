@@ -210,9 +210,8 @@ final class ManagerLauncher {
                 remote -> remote.node().equals(identity.node()),
                 environment.clock());
         if (ConnectivityProbe.isTrustedServer(api, credentials.sslContext(selfTrust))) {
-            throw new IOException("another instance of this manager is already running at " + api + ": "
-                    + directory.root() + " is a copy of its data directory and must not be used; to add a "
-                    + "manager, join with an empty directory and a new token");
+            throw new IOException(directory.root() + " was copied from the manager running at " + api
+                    + "; to add a manager, join with an empty data directory");
         }
     }
 

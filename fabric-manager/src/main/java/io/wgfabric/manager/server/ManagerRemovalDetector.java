@@ -76,13 +76,13 @@ final class ManagerRemovalDetector {
         }
         StateVersion removedAt = pendingPoll.getNow(null);
         if (removedAt != null) {
-            StateVersion ownVersion = localVersion.get();
-            String reason = removedAt.epoch() > ownVersion.epoch()
-                    ? "the cluster was rebuilt without this manager in a disaster recovery"
-                            + " (the cluster is now at epoch " + removedAt.epoch()
-                            + ", but this manager is at epoch " + ownVersion.epoch() + ")"
-                    : "this manager is no longer a cluster member";
-            throw new IOException(reason + "; delete its data directory and rejoin with a new token");
+            throw new IOException(
+                    removedAt.epoch() > localVersion.get().epoch()
+                            ? "the cluster was recovered without this manager (cluster epoch " + removedAt.epoch()
+                                    + ", local epoch " + localVersion.get().epoch()
+                                    + "); delete the data directory and rejoin with a new token"
+                            : "this manager was removed from the cluster;"
+                                    + " delete the data directory and rejoin with a new token");
         }
         if (System.nanoTime() - lastPollNanos >= POLL_INTERVAL.toNanos()) {
             lastPollNanos = System.nanoTime();

@@ -169,10 +169,8 @@ public final class QuorumRecovery implements AutoCloseable {
         environment.progress().accept("checking whether the other managers are reachable");
         List<String> reachable = reachableManagers();
         if (!reachable.isEmpty()) {
-            throw new IOException("manager " + String.join(", ", reachable)
-                    + " is still reachable, so recovery would split the cluster;"
-                    + " either restart this manager normally instead of recovering,"
-                    + " or permanently shut down the reachable managers and retry");
+            throw new IOException("cannot recover while manager " + String.join(", ", reachable)
+                    + " is reachable; stop it permanently, or use 'fabric server run' instead");
         }
     }
 

@@ -47,7 +47,7 @@ final class ReplicaCatchUpWaiter {
         awaitCondition(fabric, new QuorumReadCondition(fabric), removalDetector, renewal, message, progress);
         if (!isMember(fabric, self)) {
             throw new IOException(
-                    "this manager is no longer a cluster member; delete its data directory and rejoin with a new token");
+                    "this manager was removed from the cluster; delete the data directory and rejoin with a new token");
         }
         long startNanos = System.nanoTime();
         while (!isClusterTimeReady(fabric) && System.nanoTime() - startNanos < CLUSTER_TIME_TIMEOUT.toNanos()) {
@@ -66,7 +66,7 @@ final class ReplicaCatchUpWaiter {
 
     static void awaitVoter(FabricStateReplica fabric, NodeId self, Consumer<String> progress) throws IOException {
         BooleanSupplier isVoter = () -> fabric.log().status().voters().contains(self.text());
-        String message = "waiting for promotion to voter; the replica has caught up";
+        String message = "waiting for this manager to become a Raft voter";
         awaitCondition(fabric, isVoter, null, () -> {}, () -> message, progress);
     }
 

@@ -85,14 +85,12 @@ final class SealingKeyUpdater {
     private void installWrappedKey(FabricStateView view) throws IOException {
         byte[] newKey = SealingKeyRotation.unwrap(view, self, file.managerKey());
         if (newKey == null) {
-            throw new CryptoException("cannot decrypt the cluster secrets:"
-                    + " this manager's sealing key is wrong or outdated,"
-                    + " and it cannot obtain the current key from the cluster;"
-                    + " restore the key file, or remove this manager and rejoin");
+            throw new CryptoException("this manager's sealing key cannot decrypt the cluster secrets;"
+                    + " restore the key file or rejoin the cluster");
         }
         try {
             if (!SealingKeyRotation.unsealsAll(view, newKey)) {
-                throw new CryptoException("cannot decrypt the cluster secrets with the newly received key;"
+                throw new CryptoException("the new sealing key cannot decrypt the cluster secrets;"
                         + " run 'fabric server rotate-sealing-key' again");
             }
             file.replace(newKey);

@@ -212,8 +212,7 @@ public final class DataDirectory implements AutoCloseable {
                     Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         } catch (AccessDeniedException e) {
-            throw new IOException(
-                    "cannot write " + root + ": permission denied; run as its owner or choose another with --data", e);
+            throw new IOException("cannot write " + root + ": permission denied; run as the directory's owner", e);
         } catch (IOException e) {
             throw new IOException("cannot write " + root + ": " + e.getMessage() + "; choose another with --data", e);
         }

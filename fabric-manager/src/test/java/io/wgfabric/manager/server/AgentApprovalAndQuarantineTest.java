@@ -139,8 +139,7 @@ class AgentApprovalAndQuarantineTest extends ClusterTestBase {
 
             await().atMost(TIMEOUT)
                     .until(() -> new String(log.text(), StandardCharsets.UTF_8)
-                            .contains("to [192.0.2.0/24]: this host forwards only to the routes that it advertises,"
-                                    + " currently []"));
+                            .contains("Not forwarding to unadvertised subnets [192.0.2.0/24]"));
             assertFalse(
                     Files.exists(root.resolve("web-1").resolve("forwarding.json")), "forwarding should not be enabled");
         }

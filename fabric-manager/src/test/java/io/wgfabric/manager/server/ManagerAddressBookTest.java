@@ -48,7 +48,7 @@ final class ManagerAddressBookTest {
                         + " new addresses with 'fabric server run --manager HOST'",
                 addressBook.describeMissing(status(Set.of(SELF.text()))));
         assertEquals(
-                "waiting for a majority of the managers to respond (all are connected)",
+                "waiting for a majority of the managers to respond",
                 addressBook.describeMissing(status(Set.of(SELF.text(), OTHER.text()))));
     }
 }

@@ -199,8 +199,8 @@ class QuorumRecoveryTest extends ClusterTestBase {
         recover("m1");
         ManagerServer recovered = cluster.run("m1");
 
-        String error = assertStartupFails("m2", "cluster is now at epoch 2");
-        assertTrue(error.contains("this manager is at epoch 1"), error);
+        String error = assertStartupFails("m2", "recovered without this manager (cluster epoch 2");
+        assertTrue(error.contains("local epoch 1"), error);
         assertEquals(1, recovered.fabric().log().status().voters().size());
         assertEquals(1, view(recovered).nodes().size());
     }
@@ -238,7 +238,7 @@ class QuorumRecoveryTest extends ClusterTestBase {
         third.close();
         TestCluster.submit(second, new RemoveNode(third.self().id(), "test"));
 
-        assertStartupFails("m3", "no longer a cluster member");
+        assertStartupFails("m3", "was removed from the cluster");
     }
 
     /**
@@ -280,7 +280,7 @@ class QuorumRecoveryTest extends ClusterTestBase {
         cluster.run("m1");
 
         Executable runCopy = () -> ManagerServer.run(copy, TestCluster.settings("m1"), TestCluster.environment());
-        assertOneLineFailure(IOException.class, "is a copy of its data directory", runCopy);
+        assertOneLineFailure(IOException.class, "was copied from the manager running at", runCopy);
     }
 
     private static void copy(Path from, Path to) throws IOException {

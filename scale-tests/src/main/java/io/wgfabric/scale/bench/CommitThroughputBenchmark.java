@@ -36,9 +36,8 @@ public final class CommitThroughputBenchmark {
             runner.measure(BenchmarkRun.intOption("rounds", 5), seconds, BenchmarkRun.intOption("warmup", 10));
             run.printTable(runner.table("commits", List.of(UPSTREAM, ETCD)));
             BenchmarkRun.print(
-                    "Each system runs for %d s per round, split into 2 s slices that alternate with the other systems."
-                            + " Values and ratios are medians of the per-round results. Writes use fsync,"
-                            + " members use mutual TLS, and the client uses plaintext on loopback. %s",
+                    "Results are medians of %d s rounds. Writes use fsync. Only server-to-server traffic uses TLS."
+                            + " The compared systems take turns every 2 s. %s",
                     seconds, run.describeMachine());
             runner.writeResults(seconds);
         }

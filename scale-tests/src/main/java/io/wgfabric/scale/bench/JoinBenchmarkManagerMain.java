@@ -97,7 +97,7 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
 
     @Override
     public CompletionStage<Void> addVoter(String member) {
-        return CompletableFuture.failedFuture(new IllegalStateException(
-                "addVoter is not supported: embedded managers form their cluster automatically"));
+        return CompletableFuture.failedFuture(
+                new IllegalStateException("the join benchmark does not support adding Raft voters"));
     }
 }

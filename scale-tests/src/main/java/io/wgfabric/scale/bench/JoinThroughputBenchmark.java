@@ -56,9 +56,8 @@ public final class JoinThroughputBenchmark {
             runner.measure(BenchmarkRun.intOption("rounds", 3), seconds, BenchmarkRun.intOption("warmup", 6));
             run.printTable(runner.table("ops", List.of(ETCD)));
             BenchmarkRun.print(
-                    "Each value is the median of all rounds. Each system runs for %d s per round;"
-                            + " the systems alternate every 2 s."
-                            + " Writes use fsync, and members use mutual TLS. %s",
+                    "Results are medians of %d s rounds. Writes use fsync. Servers use mutual TLS."
+                            + " The compared systems take turns every 2 s. %s",
                     seconds, run.describeMachine());
             runner.writeResults(seconds);
         }

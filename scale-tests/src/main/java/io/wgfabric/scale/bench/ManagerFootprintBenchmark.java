@@ -153,8 +153,7 @@ public final class ManagerFootprintBenchmark {
         table.addRow("snapshot size, MiB", format(snapshotBytes / 1048576.0), "");
         addRow(table, "snapshot write time, ms", snapshotMillis);
         addRow(table, "max command latency during the snapshot, ms", maxLatencies);
-        String baseline = "max command latency in the " + BASELINE_PERIOD.toSeconds() + " s before the snapshot, ms";
-        addRow(table, baseline, baselineLatencies);
+        addRow(table, "max command latency before the snapshot, ms", baselineLatencies);
         addRow(table, "restart time until all nodes are loaded, ms", startMillis);
         run.report(table, result);
     }

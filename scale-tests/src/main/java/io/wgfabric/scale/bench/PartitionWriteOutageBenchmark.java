@@ -154,8 +154,8 @@ public final class PartitionWriteOutageBenchmark {
     private void recordSample(IsolationSample sample) {
         samples.add(sample);
         BenchmarkRun.print(
-                "round %2d  %d members  %-6s  %-32s  write outage: %6.0f ms while "
-                        + "isolated, %6.0f ms during recovery  load average %.1f%s",
+                "round %2d  %d servers  %-6s  isolated: %-32s  write outage: %6.0f ms,"
+                        + " after reconnecting: %6.0f ms  load average %.1f%s",
                 sample.round(),
                 sample.members(),
                 sample.system(),
@@ -261,8 +261,7 @@ public final class PartitionWriteOutageBenchmark {
         }
         run.printTable(table);
         BenchmarkRun.print(
-                "Each value is the longest gap between acknowledged writes in one trial. A trial starts when"
-                        + " a member is isolated and ends when all members have caught up. %s",
+                "Each value is the longest write outage caused by disconnecting and reconnecting one server. %s",
                 run.describeMachine());
         run.writeResults(new BenchmarkResult(run.describeMachine(), BenchmarkCluster.etcdVersion(), samples));
     }

@@ -93,8 +93,7 @@ final class AuditLogChecker {
             previousHash = null;
         }
         if (previousHash != null && !AuditLogHashChain.verify(previousHash, entry)) {
-            recorder.recordViolation("audit log of " + host + " diverges at entry " + entry.number()
-                    + ": the entry's hash does not continue the hash chain of the entries fetched earlier");
+            recorder.recordViolation("audit log of " + host + " has a wrong hash at entry " + entry.number());
         }
         lastEntryNumber = entry.number();
         lastHash = entry.hash();

@@ -129,7 +129,7 @@ final class FinalStateChecker {
                 }
             }
         }
-        throw new TestClusterException("no manager returned a quorum-confirmed list of " + resource);
+        throw new TestClusterException("no manager returned an up-to-date list of " + resource);
     }
 
     private boolean readAllPages(FabricNode host, String resource, Map<String, JsonNode> rows) {

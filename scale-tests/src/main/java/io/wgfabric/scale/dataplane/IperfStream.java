@@ -86,11 +86,10 @@ final class IperfStream implements AutoCloseable {
             long empty = bytes.stream().filter(count -> count == 0).count();
             return String.format(
                     Locale.ROOT,
-                    "%d intervals of 0.1 s: average %.1f Mbit/s, slowest"
-                            + " interval %.0f KB, %d intervals without data",
+                    "%d samples of 0.1 s: average %.1f Mbit/s, minimum %.1f Mbit/s, %d without data",
                     bytes.size(),
                     megabitsPerSecond(),
-                    minBytes() / 1e3,
+                    minBytes() * 8 / 0.1 / 1e6,
                     empty);
         }
     }

@@ -42,8 +42,8 @@ final class CommandOutputMatcherTest {
     void allowsExtraButNotMissingProgressLines() {
         String joined = "Manager m3 has joined as a voter.";
         List<String> withProgress = List.of(
-                "waiting for a majority of the managers to respond (all are connected)",
-                "waiting for promotion to voter; the replica has caught up",
+                "waiting for a majority of the managers to respond",
+                "waiting for this manager to become a Raft voter",
                 joined);
 
         assertTrue(CommandOutputMatcher.matches(List.of(joined), withProgress));

@@ -140,8 +140,7 @@ public final class JavaCommandLineBuilder {
             }
             return copy;
         } catch (IOException e) {
-            throw new TestClusterException(
-                    "cannot copy " + jar + " without its signature (which slows JVM startup): " + e.getMessage(), e);
+            throw new TestClusterException("cannot create an unsigned copy of " + jar + ": " + e.getMessage(), e);
         }
     }
 

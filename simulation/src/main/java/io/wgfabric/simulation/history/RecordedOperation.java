@@ -25,7 +25,8 @@ public record RecordedOperation<I, O>(
             throw new IllegalArgumentException("a recorded operation cannot return before it was invoked");
         }
         if ((returned == NEVER) != (output == null)) {
-            throw new IllegalArgumentException("operation must have an output if and only if it returned");
+            throw new IllegalArgumentException(
+                    "a recorded operation needs both a return time and an output, or neither");
         }
     }
 

@@ -113,8 +113,8 @@ public final class DemoClusterScenarios {
             return report.check(
                     "Each join consumes one token use",
                     passed,
-                    "manager token uses: " + useCounts.get(0) + " (expected " + (managers - 1) + "); peer token uses: "
-                            + useCounts.get(1) + " (expected " + peers + ")");
+                    "the join tokens admitted " + useCounts.get(0) + " of " + (managers - 1) + " managers and "
+                            + useCounts.get(1) + " of " + peers + " peers");
         });
         checkFullMesh("Full mesh after the joins");
         step("   Check WireGuard handshakes", this::checkHandshakes);
@@ -245,7 +245,7 @@ public final class DemoClusterScenarios {
                 .map(row -> row.path("state").asString(""))
                 .toList();
         return report.check(
-                "Follower serves status, token and node commands",
+                "CLI commands work on a manager that is not the leader",
                 servedLocally && states.equals(List.of("valid", "revoked", "revoked")) && listsAllNodes(follower),
                 follower + (follower == leader ? " is the only manager" : " is a follower"));
     }
@@ -328,7 +328,8 @@ public final class DemoClusterScenarios {
                 .min()
                 .orElse(0);
         boolean passed = minRecent >= ages.size() - 1;
-        String details = "every node has at least " + minRecent + " recent handshakes";
+        String details = "every node had a handshake with " + minRecent + " others in the last "
+                + MAX_HANDSHAKE_AGE_SECONDS + " s";
         return report.check("All WireGuard handshakes are recent", passed, details);
     }
 

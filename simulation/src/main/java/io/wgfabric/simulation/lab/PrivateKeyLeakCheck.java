@@ -69,9 +69,9 @@ final class PrivateKeyLeakCheck {
         }
         // As a positive control, the scanner must find each key on its own node.
         boolean scannerWorks = ownKeysFound == nodes.size();
-        String details = "scanned data and logs of " + nodes.size() + " nodes, memory of " + processes + " processes";
-        String unreliable = "the leak scan is unreliable: it should find each private key on the node that owns it,"
-                + " but found " + ownKeysFound + " of " + nodes.size();
+        String details = "searched " + nodes.size() + " nodes and " + processes + " processes for private keys";
+        String unreliable =
+                "Expected to find each node's own private key, but found " + ownKeysFound + " of " + nodes.size();
         String result = !leaks.isEmpty() ? leaks.toString() : scannerWorks ? details : unreliable;
         report.check("Private keys never leave their node", leaks.isEmpty() && scannerWorks, result);
         return details;

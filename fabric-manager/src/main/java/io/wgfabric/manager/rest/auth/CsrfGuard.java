@@ -31,8 +31,7 @@ public final class CsrfGuard {
             throw new ProblemDetailsException(
                     403,
                     ApiProblemType.CROSS_SITE,
-                    "session cookies are accepted only from this manager's"
-                            + " web UI; other clients must use a credential");
+                    "cross-site request rejected: session cookies work only in the web UI");
         }
     }
 

@@ -37,18 +37,18 @@ public final class PermissiveClientTrustManager extends X509ExtendedTrustManager
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        throw new CertificateException("this trust manager cannot verify servers");
+        throw new CertificateException("PermissiveClientTrustManager cannot verify TLS servers");
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        throw new CertificateException("this trust manager cannot verify servers");
+        throw new CertificateException("PermissiveClientTrustManager cannot verify TLS servers");
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        throw new CertificateException("this trust manager cannot verify servers");
+        throw new CertificateException("PermissiveClientTrustManager cannot verify TLS servers");
     }
 
     @Override

@@ -62,7 +62,7 @@ public sealed interface ApiCallerIdentity {
     record ExpiredNode(Node node, String reason, StateVersion asOf, String remoteAddress) implements ApiCallerIdentity {
         @Override
         public Actor actor() {
-            throw new IllegalStateException("node with an expired or not yet valid certificate cannot submit commands");
+            throw new IllegalStateException("a node without a valid certificate cannot change the cluster state");
         }
     }
 
