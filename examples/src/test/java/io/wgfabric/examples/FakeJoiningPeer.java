@@ -1,7 +1,7 @@
 package io.wgfabric.examples;
 
 import io.wgfabric.agent.JoinClient;
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.storage.IdentityStore;
@@ -14,7 +14,7 @@ final class FakeJoiningPeer {
     private FakeJoiningPeer() {}
 
     static IdentityStore join(Path directory, String name, String token) throws IOException {
-        NodeStore store = new NodeStore(directory.resolve(name));
+        LocalNodeStore store = new LocalNodeStore(directory.resolve(name));
         var options = new JoinClient.JoinOptions(
                 token, Role.PEER, new NodeName(name), null, 51820, 51821, null, null, List.of());
         JoinClient.join(store, options, line -> {});

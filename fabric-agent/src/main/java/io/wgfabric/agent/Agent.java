@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class Agent implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(Agent.class.getName());
 
-    private final NodeStore store;
+    private final LocalNodeStore store;
     private final IdentityStore.Identity identity;
     private final WireGuardBackend tunnel;
     private final AgentClock clock;
@@ -53,7 +53,12 @@ public final class Agent implements AutoCloseable {
     private volatile @Nullable MetricsFileWriter metrics;
 
     /** Assembles an agent without starting any thread. */
-    Agent(NodeStore store, List<String> managers, WireGuardBackend tunnel, ReconcileLoop.Host host, AgentClock clock)
+    Agent(
+            LocalNodeStore store,
+            List<String> managers,
+            WireGuardBackend tunnel,
+            ReconcileLoop.Host host,
+            AgentClock clock)
             throws IOException {
         this.store = store;
         this.tunnel = tunnel;
@@ -86,7 +91,7 @@ public final class Agent implements AutoCloseable {
      * @throws IOException if the data directory cannot be read
      * @throws NetworkConfigException if WireGuard is unavailable on this host
      */
-    public static Agent start(NodeStore store, List<String> preferredManagers) throws IOException {
+    public static Agent start(LocalNodeStore store, List<String> preferredManagers) throws IOException {
         String interfaceName = store.identity().interfaceName();
         if (interfaceName == null) {
             throw new IOException("cannot start the agent: WireGuard is disabled on this node (see --no-tunnel)");
@@ -100,7 +105,7 @@ public final class Agent implements AutoCloseable {
      *
      * @param tunnel never called concurrently; left up when the agent is closed
      */
-    public static Agent start(NodeStore store, List<String> preferredManagers, WireGuardBackend tunnel)
+    public static Agent start(LocalNodeStore store, List<String> preferredManagers, WireGuardBackend tunnel)
             throws IOException {
         var host = new HostConfigurator(store.hostSettings(), store.identity());
         Agent agent = new Agent(store, preferredManagers, tunnel, host, AgentClock.SYSTEM);

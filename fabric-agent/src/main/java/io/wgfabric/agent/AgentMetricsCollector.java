@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the node's Prometheus metrics from the agent's existing state. Not thread-safe. */
 final class AgentMetricsCollector {
-    private final NodeStore store;
+    private final LocalNodeStore store;
     private final String backend;
     private final NetmapReceiver receiver;
     private final StatusReporter reporter;
@@ -23,7 +23,7 @@ final class AgentMetricsCollector {
     private long rotations;
 
     AgentMetricsCollector(
-            NodeStore store,
+            LocalNodeStore store,
             String backend,
             NetmapReceiver receiver,
             StatusReporter reporter,

@@ -85,7 +85,7 @@ final class AgentlessDeviceGateway {
 
     private long sequence;
 
-    AgentlessDeviceGateway(NodeStore store, IdentityStore.Identity identity, InstantSource clock) {
+    AgentlessDeviceGateway(LocalNodeStore store, IdentityStore.Identity identity, InstantSource clock) {
         directory = store.files();
         this.identity = identity;
         this.clock = clock;

@@ -53,7 +53,7 @@ public final class CertificateRenewer {
     private boolean rejectedAsExpired;
 
     /** @param client must present the currently stored certificate */
-    public CertificateRenewer(NodeStore node, ControlPlaneClient client, InstantSource clock) throws IOException {
+    public CertificateRenewer(LocalNodeStore node, ControlPlaneClient client, InstantSource clock) throws IOException {
         store = node.identityStore();
         this.client = client;
         this.clock = clock;

@@ -31,7 +31,7 @@ public final class ClusterLeaveClient {
      * @throws ControlPlaneException if no manager is reachable, in which case nothing has changed
      * @throws NetworkConfigException if the interfaces cannot be deleted
      */
-    public static void leave(NodeStore store) throws IOException {
+    public static void leave(LocalNodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
         NodeId node = identity.node();
         try {
@@ -47,7 +47,7 @@ public final class ClusterLeaveClient {
     }
 
     /** Deletes the node's interfaces and reverts its host configuration without contacting the cluster. */
-    public static void tearDown(NodeStore store) throws IOException {
+    public static void tearDown(LocalNodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName != null) {

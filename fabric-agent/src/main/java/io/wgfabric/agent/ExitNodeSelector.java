@@ -22,7 +22,7 @@ public final class ExitNodeSelector {
      *
      * @throws IOException if the node is not an exit node or this node cannot use it
      */
-    public static Member select(NodeStore store, String nameOrId) throws IOException {
+    public static Member select(LocalNodeStore store, String nameOrId) throws IOException {
         IdentityStore.Identity identity = store.identity();
         if (identity.role() == Role.MGMT || identity.interfaceName() == null) {
             throw new IOException("a manager cannot use an exit node because it must"
@@ -46,7 +46,7 @@ public final class ExitNodeSelector {
         if (exit.id().equals(self)) {
             throw new IOException("a node cannot be its own exit node");
         }
-        if (!DesiredStateFactory.isExitNode(exit)) {
+        if (!DesiredTunnelStateFactory.isExitNode(exit)) {
             throw new IOException(
                     "node " + exit.name() + " is not an exit node; run 'fabric peer advertise-routes 0.0.0.0/0,::/0'"
                             + " on it, then approve the routes with 'fabric node routes'");
@@ -63,7 +63,7 @@ public final class ExitNodeSelector {
      *
      * @throws NetworkConfigException if the routing rules cannot be changed
      */
-    public static void clear(NodeStore store) throws IOException {
+    public static void clear(LocalNodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
         store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(null));
         String interfaceName = identity.interfaceName();
@@ -80,7 +80,7 @@ public final class ExitNodeSelector {
     }
 
     /** Updates the host's routing for the selected exit node. A running agent then configures the WireGuard peer. */
-    private static void apply(NodeStore store, IdentityStore.Identity identity) throws IOException {
+    private static void apply(LocalNodeStore store, IdentityStore.Identity identity) throws IOException {
         String interfaceName = identity.interfaceName();
         if (interfaceName == null) {
             return;
@@ -95,7 +95,7 @@ public final class ExitNodeSelector {
         routing.resolve(netmap.managerApis());
         routing.loadExitNode(self);
         DesiredWireGuardState desired = networks.restrictToSupported(
-                DesiredStateFactory.of(netmap, self, store.keyStore().keys(), networks.attached()));
+                DesiredTunnelStateFactory.of(netmap, self, store.keyStore().keys(), networks.attached()));
         WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys())
                 .applyRouting(routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
     }

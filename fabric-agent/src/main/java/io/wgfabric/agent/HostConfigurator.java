@@ -82,7 +82,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
 
     @Override
     public void reconcile(Netmap netmap, Netmap.Member self, boolean hostInterfaces) throws IOException {
-        ForwardingConfigurator.Config config = restrictToAdvertised(DesiredStateFactory.forwarding(netmap, self));
+        ForwardingConfigurator.Config config = restrictToAdvertised(DesiredTunnelStateFactory.forwarding(netmap, self));
         forwarding.set(config);
         dns.reconcile(netmap, self, settings.isDnsEnabled());
         if (hostInterfaces) {
@@ -119,7 +119,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
     private PacketFilter.@Nullable Config filterScope(Netmap netmap, Netmap.Member self) {
         if (filterNetmap != netmap) {
             filterNetmap = netmap;
-            filterScope = DesiredStateFactory.filterScope(netmap, self);
+            filterScope = DesiredTunnelStateFactory.filterScope(netmap, self);
             if (!Objects.equals(netmap.rules(), rules)) {
                 rules = netmap.rules();
                 if (rules == null) {

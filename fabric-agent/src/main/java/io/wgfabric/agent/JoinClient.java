@@ -97,7 +97,7 @@ public final class JoinClient {
      * @throws IOException if the data directory cannot be written or already belongs to a joined node
      * @throws NetworkConfigException if WireGuard is unavailable on this host
      */
-    public static JoinResponse join(NodeStore store, JoinOptions options) throws IOException {
+    public static JoinResponse join(LocalNodeStore store, JoinOptions options) throws IOException {
         return join(store, options, LocalSubnets.attached(), null);
     }
 
@@ -106,12 +106,13 @@ public final class JoinClient {
      *
      * @param onWait periodically receives a message that lists the managers being tried
      */
-    public static JoinResponse join(NodeStore store, JoinOptions options, Consumer<String> onWait) throws IOException {
+    public static JoinResponse join(LocalNodeStore store, JoinOptions options, Consumer<String> onWait)
+            throws IOException {
         return join(store, options, LocalSubnets.attached(), onWait);
     }
 
     public static JoinResponse join(
-            NodeStore store,
+            LocalNodeStore store,
             JoinOptions options,
             List<LocalSubnets.AttachedAddress> attached,
             @Nullable Consumer<String> onWait)
@@ -154,7 +155,7 @@ public final class JoinClient {
     }
 
     /** Erases the data directory. A failure is only logged, so that it does not mask the join error. */
-    private static void erase(NodeStore store) {
+    private static void erase(LocalNodeStore store) {
         try {
             store.erase();
         } catch (IOException e) {
@@ -195,7 +196,11 @@ public final class JoinClient {
     }
 
     private static JoinResponse requestJoin(
-            NodeStore store, JoinOptions options, JoinToken token, RequestId request, @Nullable Consumer<String> onWait)
+            LocalNodeStore store,
+            JoinOptions options,
+            JoinToken token,
+            RequestId request,
+            @Nullable Consumer<String> onWait)
             throws IOException {
         InstantSource clock = InstantSource.system();
         PinnedTrustManager trust = new PinnedTrustManager(token.cluster(), token.pin(), clock);
@@ -255,7 +260,11 @@ public final class JoinClient {
 
     /** Verifies the join response against the CA pinned in the join token. Returns the CAs to trust from now on. */
     private static TrustBundle verifyResponse(
-            NodeStore store, JoinToken token, PinnedTrustManager trust, JoinResponse response, InstantSource clock) {
+            LocalNodeStore store,
+            JoinToken token,
+            PinnedTrustManager trust,
+            JoinResponse response,
+            InstantSource clock) {
         X509Certificate pinned = trust.pinnedCa();
         if (pinned == null || !response.cluster().equals(token.cluster())) {
             throw new ControlPlaneException(

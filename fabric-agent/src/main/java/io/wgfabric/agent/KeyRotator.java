@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
 final class KeyRotator {
     private static final Logger LOGGER = System.getLogger(KeyRotator.class.getName());
 
-    private final NodeStore store;
+    private final LocalNodeStore store;
     private final ControlPlaneClient client;
     private final ScheduledExecutorService executor;
     private final AtomicBoolean publishing = new AtomicBoolean();
     private volatile WireGuardKeys keys;
 
-    KeyRotator(NodeStore store, ControlPlaneClient client, ScheduledExecutorService executor) throws IOException {
+    KeyRotator(LocalNodeStore store, ControlPlaneClient client, ScheduledExecutorService executor) throws IOException {
         this.store = store;
         this.client = client;
         this.executor = executor;
@@ -63,7 +63,7 @@ final class KeyRotator {
     void publishNextKey(Member self, ObservedWireGuardState actual) {
         for (InterfaceSlot slot : InterfaceSlot.values()) {
             PrivateKey next = keys.next(slot);
-            boolean rekeying = DesiredStateFactory.phase(self) == DesiredStateFactory.rekeyPhase(slot);
+            boolean rekeying = DesiredTunnelStateFactory.phase(self) == DesiredTunnelStateFactory.rekeyPhase(slot);
             boolean ready = slot == InterfaceSlot.MAIN
                     || (next != null
                             && Objects.equals(next.publicKey(), actual.spare().publicKey()));
@@ -91,7 +91,7 @@ final class KeyRotator {
      * cannot use, for example after a restore.
      */
     void rotateIfKeysMissing(@Nullable Member self) {
-        if (self != null && DesiredStateFactory.isMissingKeys(self, keys)) {
+        if (self != null && DesiredTunnelStateFactory.isMissingKeys(self, keys)) {
             LOGGER.log(Level.WARNING, "A WireGuard private key of this node is missing; requesting a key rotation");
             client.call("POST", "/v1/nodes/" + self.id() + "/rotate", null, Void.class);
         }

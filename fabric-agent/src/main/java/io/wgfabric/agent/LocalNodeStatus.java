@@ -108,7 +108,7 @@ public record LocalNodeStatus(
      * @throws IOException if the data directory is unreadable or has no joined node
      * @throws NetworkConfigException if the interfaces cannot be read
      */
-    public static LocalNodeStatus read(NodeStore store) throws IOException {
+    public static LocalNodeStatus read(LocalNodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName == null) {
@@ -136,7 +136,8 @@ public record LocalNodeStatus(
     }
 
     private static List<String> collectWarnings(
-            NodeStore store, Netmap netmap, IdentityStore.Identity identity, String interfaceName) throws IOException {
+            LocalNodeStore store, Netmap netmap, IdentityStore.Identity identity, String interfaceName)
+            throws IOException {
         List<String> messages = new ArrayList<>(warnings(netmap, interfaceName, LocalSubnets.attached()));
         store.hostSettings().quarantineReason().ifPresent(reason -> messages.add("tunnels are down: " + reason));
         findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
@@ -146,7 +147,7 @@ public record LocalNodeStatus(
         return List.copyOf(messages);
     }
 
-    private static @Nullable ExitNodeStatus exit(NodeStore store, Netmap netmap, ObservedWireGuardState actual)
+    private static @Nullable ExitNodeStatus exit(LocalNodeStore store, Netmap netmap, ObservedWireGuardState actual)
             throws IOException {
         NodeId node = store.hostSettings().selectedExitNode();
         if (node == null) {
@@ -173,8 +174,8 @@ public record LocalNodeStatus(
             return List.of();
         }
         Member self = netmap.member(identity.node()).orElse(null);
-        boolean forwards =
-                self != null && !DesiredStateFactory.forwarding(netmap, self).isEmpty();
+        boolean forwards = self != null
+                && !DesiredTunnelStateFactory.forwarding(netmap, self).isEmpty();
         Set<String> interfaces = self != null && self.isGateway()
                 ? WireGuardBackendFactory.allInterfaces(name)
                 : WireGuardBackendFactory.interfaceNames(name);
@@ -192,7 +193,7 @@ public record LocalNodeStatus(
     }
 
     /** Returns the node's stored netmap, or throws if it is missing or cannot be verified. */
-    public static Netmap netmap(NodeStore store, IdentityStore.Identity identity) throws IOException {
+    public static Netmap netmap(LocalNodeStore store, IdentityStore.Identity identity) throws IOException {
         SignedNetmap stored = store.netmapFile()
                 .read()
                 .orElseThrow(() -> new IOException("this node has not received its network configuration yet;"
@@ -205,7 +206,7 @@ public record LocalNodeStatus(
         }
     }
 
-    static Netmap verify(NodeStore store, IdentityStore.Identity identity, SignedNetmap stored) {
+    static Netmap verify(LocalNodeStore store, IdentityStore.Identity identity, SignedNetmap stored) {
         var verifier =
                 new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, InstantSource.system());
         return verifier.restore(stored).verified().netmap();

@@ -23,7 +23,7 @@ public final class NodeClientFactory {
      * Creates an API client for the cluster's managers. Their addresses come from the stored netmap, or else from the
      * list recorded when the node joined.
      */
-    public static ControlPlaneClient of(NodeStore store) throws IOException {
+    public static ControlPlaneClient of(LocalNodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
         ControlPlaneClient client = of(store, identity.managers());
         try {
@@ -38,7 +38,7 @@ public final class NodeClientFactory {
     }
 
     /** Returns a client that connects to the given managers ({@code HOST:PORT}) with the node's certificate. */
-    public static ControlPlaneClient of(NodeStore store, List<String> managers) throws IOException {
+    public static ControlPlaneClient of(LocalNodeStore store, List<String> managers) throws IOException {
         ReloadableKeyManager keyManager = keyManager(store.identityStore());
         ClusterTrustManager trust = trustManager(store.identityStore());
         return new ControlPlaneClient(new HttpClientPool(() -> TlsContexts.context(keyManager, trust)), managers, null);

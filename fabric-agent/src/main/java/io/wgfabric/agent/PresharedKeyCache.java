@@ -54,7 +54,7 @@ final class PresharedKeyCache {
     private boolean retryScheduled;
 
     PresharedKeyCache(
-            NodeStore store,
+            LocalNodeStore store,
             ControlPlaneClient client,
             NodeId self,
             ScheduledExecutorService executor,
@@ -129,7 +129,7 @@ final class PresharedKeyCache {
     }
 
     private static boolean hasPublishedSpareKey(Member member) {
-        return member.usesSpare() || DesiredStateFactory.phase(member) == KeyRotation.Phase.READY;
+        return member.usesSpare() || DesiredTunnelStateFactory.phase(member) == KeyRotation.Phase.READY;
     }
 
     private List<PeerPair> missing() {

@@ -79,7 +79,7 @@ final class ReconcileLoop {
         }
     }
 
-    private final NodeStore store;
+    private final LocalNodeStore store;
     private final IdentityStore.Identity identity;
     private final ControlPlaneClient client;
     private final NetmapReceiver receiver;
@@ -109,7 +109,7 @@ final class ReconcileLoop {
     private volatile @Nullable InterfaceSnapshot snapshot;
 
     ReconcileLoop(
-            NodeStore store,
+            LocalNodeStore store,
             IdentityStore.Identity identity,
             ControlPlaneClient client,
             NetmapReceiver receiver,
@@ -308,10 +308,10 @@ final class ReconcileLoop {
         Netmap netmap = subset == null ? pass.netmap() : subset.reconciled();
         NodeId exit = pass.isFull() ? routing.loadExitNode(self) : null;
         int mtu = MtuCalculator.mtu(netmap.mtu(), self.endpoints());
-        var context = new DesiredStateFactory.LocalContext(
+        var context = new DesiredTunnelStateFactory.LocalContext(
                 paths.selected(), paths.hub(), mtu, networks.attached(), exit, pskCache::get);
         DesiredWireGuardState desired =
-                networks.restrictToSupported(DesiredStateFactory.of(netmap, self, rotator.keys(), context));
+                networks.restrictToSupported(DesiredTunnelStateFactory.of(netmap, self, rotator.keys(), context));
         return pass.isFull() ? handshakes.pace(desired, pass.actual(), pass.now()) : desired;
     }
 

@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
 final class RouteConfigFactory {
     private static final Logger LOGGER = System.getLogger(RouteConfigFactory.class.getName());
 
-    private final NodeStore store;
+    private final LocalNodeStore store;
     private final Map<String, Set<Endpoint>> resolved = new ConcurrentHashMap<>();
 
     private @Nullable NodeId exitNode;
     private String lastWarning = "";
 
-    RouteConfigFactory(NodeStore store) {
+    RouteConfigFactory(LocalNodeStore store) {
         this.store = store;
     }
 
@@ -47,7 +47,7 @@ final class RouteConfigFactory {
     @Nullable NodeId loadExitNode(Member self) {
         try {
             exitNode = store.hostSettings().selectedExitNode();
-            if (exitNode != null && DesiredStateFactory.isExitNode(self)) {
+            if (exitNode != null && DesiredTunnelStateFactory.isExitNode(self)) {
                 warnOnce("Ignoring the exit node setting because this node is itself an exit node");
                 exitNode = null;
             }
@@ -70,7 +70,7 @@ final class RouteConfigFactory {
         }
         Stream<Prefix> deviceRoutes = netmap.devices().stream()
                 .filter(device -> self.id().equals(device.gateway()))
-                .flatMap(device -> DesiredStateFactory.routes(device).stream());
+                .flatMap(device -> DesiredTunnelStateFactory.routes(device).stream());
         List<Prefix> remoteSubnets = Stream.concat(desired.pools().stream(), deviceRoutes)
                 .filter(network -> network.length() > 0 && !netmap.pools().contains(network))
                 .toList();
@@ -78,7 +78,7 @@ final class RouteConfigFactory {
                 desired.addresses(),
                 netmap.pools(),
                 remoteSubnets,
-                DesiredStateFactory.routes(self).stream()
+                DesiredTunnelStateFactory.routes(self).stream()
                         .filter(network -> network.length() > 0)
                         .toList(),
                 physicalNetworks,

@@ -8,7 +8,7 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
@@ -263,7 +263,7 @@ final class StatusReporter {
     /** Builds a heartbeat without the constantly changing counters and ages. Used to detect status changes. */
     private Heartbeat stableStatus() {
         ReconcileStatus current = status;
-        List<TunnelReport> relayed = current.stats().reports().stream()
+        List<TunnelStatus> relayed = current.stats().reports().stream()
                 .filter(pair -> pair.via() != null)
                 .limit(Heartbeat.MAX_PAIRS)
                 .toList();
@@ -272,13 +272,13 @@ final class StatusReporter {
 
     private Heartbeat buildHeartbeat() {
         ReconcileStatus current = status;
-        List<TunnelReport> pairs = current.stats().reports();
+        List<TunnelStatus> pairs = current.stats().reports();
         return buildHeartbeat(
                 current, current.stats().traffic(), reportPeers ? sampler.next(pairs, suppressor.isIdle()) : null);
     }
 
     private Heartbeat buildHeartbeat(
-            ReconcileStatus current, Heartbeat.@Nullable TrafficStats traffic, @Nullable List<TunnelReport> pairs) {
+            ReconcileStatus current, Heartbeat.@Nullable TrafficStats traffic, @Nullable List<TunnelStatus> pairs) {
         VerifiedNetmap verified = receiver.verified();
         String reason = unfilteredReason;
         return new Heartbeat(

@@ -44,7 +44,7 @@ public final class VerifiedNetmapStore {
     /** The sequence number of the oldest netmap signing key that is still accepted. */
     private volatile int minSignerGeneration = 1;
 
-    public VerifiedNetmapStore(NodeStore store, NodeId self, NetmapVerifier verifier) throws IOException {
+    public VerifiedNetmapStore(LocalNodeStore store, NodeId self, NetmapVerifier verifier) throws IOException {
         file = store.netmapFile();
         identityStore = store.identityStore();
         this.self = self;

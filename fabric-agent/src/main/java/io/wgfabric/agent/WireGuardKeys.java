@@ -77,7 +77,7 @@ record WireGuardKeys(
         WireGuardKeys result = this;
         for (InterfaceSlot slot : InterfaceSlot.values()) {
             PrivateKey key = next(slot);
-            boolean rekeying = DesiredStateFactory.phase(self) == DesiredStateFactory.rekeyPhase(slot);
+            boolean rekeying = DesiredTunnelStateFactory.phase(self) == DesiredTunnelStateFactory.rekeyPhase(slot);
             if (key == null) {
                 result = rekeying ? result.withNext(slot, keyGenerator.get()) : result;
             } else if (self.keys().key(slot).equals(key.publicKey())) {

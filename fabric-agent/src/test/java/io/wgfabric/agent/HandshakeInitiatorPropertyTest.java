@@ -53,7 +53,7 @@ class HandshakeInitiatorPropertyTest {
     private DesiredPeer desiredPeer(Netmap netmap, int from, int to) {
         Member self = netmap.members().get(from);
         String id = netmap.members().get(to).id().text();
-        return DesiredStateFactory.of(netmap, self, keys.get(from)).peers().stream()
+        return DesiredTunnelStateFactory.of(netmap, self, keys.get(from)).peers().stream()
                 .filter(peer -> peer.nodeId().equals(id))
                 .findFirst()
                 .orElseThrow();

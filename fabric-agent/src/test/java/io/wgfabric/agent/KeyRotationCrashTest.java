@@ -220,8 +220,8 @@ class KeyRotationCrashTest {
             }
             Map<NodeId, PeerPath> paths =
                     new PathSelector().select(node.netmap, node.self(), actual, other -> PingResult.NONE, NOW);
-            var local = new DesiredStateFactory.LocalContext(paths, null, 1420, List.of(), null, node.psks::get);
-            DesiredWireGuardState desired = DesiredStateFactory.of(node.netmap, node.self(), node.stored, local);
+            var local = new DesiredTunnelStateFactory.LocalContext(paths, null, 1420, List.of(), null, node.psks::get);
+            DesiredWireGuardState desired = DesiredTunnelStateFactory.of(node.netmap, node.self(), node.stored, local);
             ReconcilePlan plan = Reconciler.reconcile(desired, actual, NOW);
             for (WireGuardChange change : plan.changes()) {
                 if (remaining-- == 0) {
@@ -344,13 +344,13 @@ class KeyRotationCrashTest {
 
         private void publish(SimulatedAgent node) {
             Member member = netmap.member(node.id).orElseThrow();
-            Phase phase = DesiredStateFactory.phase(member);
-            if (phase == null || phase != DesiredStateFactory.phase(node.self())) {
+            Phase phase = DesiredTunnelStateFactory.phase(member);
+            if (phase == null || phase != DesiredTunnelStateFactory.phase(node.self())) {
                 return;
             }
             for (InterfaceSlot slot : InterfaceSlot.values()) {
                 PrivateKey next = node.stored.next(slot);
-                if (next != null && phase == DesiredStateFactory.rekeyPhase(slot)) {
+                if (next != null && phase == DesiredTunnelStateFactory.rekeyPhase(slot)) {
                     NodePublicKeys keys = member.keys().withKey(slot, next.publicKey(), generation);
                     updateMember(member, slot == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK, keys);
                     advanceReadyNodes();
@@ -359,9 +359,10 @@ class KeyRotationCrashTest {
         }
 
         private void advanceReadyNodes() {
-            if (netmap.members().stream().noneMatch(other -> DesiredStateFactory.phase(other) == Phase.REKEY_SPARE)) {
+            if (netmap.members().stream()
+                    .noneMatch(other -> DesiredTunnelStateFactory.phase(other) == Phase.REKEY_SPARE)) {
                 netmap.members().stream()
-                        .filter(other -> DesiredStateFactory.phase(other) == Phase.READY)
+                        .filter(other -> DesiredTunnelStateFactory.phase(other) == Phase.READY)
                         .forEach(other -> updateMember(other, Phase.MOVE_OUT, null));
             }
         }

@@ -70,12 +70,12 @@ class NetmapDeltaPersistenceTest {
 
     private VerifiedNetmapStore netmapStore() throws IOException {
         var verifier = new NetmapVerifier(CLUSTER, () -> TrustBundle.of(ca.certificate()), InstantSource.system());
-        return new VerifiedNetmapStore(new NodeStore(directory), NodeId.of(1), verifier);
+        return new VerifiedNetmapStore(new LocalNodeStore(directory), NodeId.of(1), verifier);
     }
 
     private VerifiedNetmapStore restored() throws IOException {
         VerifiedNetmapStore netmapStore = netmapStore();
-        netmapStore.restore(new NodeStore(directory).netmapFile().read().orElseThrow());
+        netmapStore.restore(new LocalNodeStore(directory).netmapFile().read().orElseThrow());
         return netmapStore;
     }
 
@@ -201,7 +201,7 @@ class NetmapDeltaPersistenceTest {
             Files.write(file(), corrupted);
             VerifiedNetmapStore restarted = netmapStore();
             NetmapVerifier.RestoreResult result = restarted.restore(
-                    new NodeStore(directory).netmapFile().read().orElseThrow());
+                    new LocalNodeStore(directory).netmapFile().read().orElseThrow());
             int expected = offset < secondDeltaStart ? 1 : 2;
             assertEquals(expected, currentRevision(restarted), "file corrupted at offset " + offset);
             if (result.error() == null) {

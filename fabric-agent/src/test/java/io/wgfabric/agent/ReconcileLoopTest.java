@@ -57,12 +57,12 @@ class ReconcileLoopTest {
     private final List<String> effects = new ArrayList<>();
     private Duration elapsed = Duration.ZERO;
     private boolean tunnelFails;
-    private NodeStore store;
+    private LocalNodeStore store;
     private Agent agent;
 
     @BeforeEach
     void join(@TempDir Path directory) throws IOException {
-        store = new NodeStore(directory);
+        store = new LocalNodeStore(directory);
         members.add(member(1, store.createKeys()));
         KeyPair tls = KeyPairs.generateP256();
         store.completeJoin(

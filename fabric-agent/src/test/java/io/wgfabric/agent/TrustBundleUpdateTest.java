@@ -54,15 +54,15 @@ class TrustBundleUpdateTest {
     @TempDir
     Path temp;
 
-    private NodeStore store = new NodeStore(Path.of(""));
+    private LocalNodeStore store = new LocalNodeStore(Path.of(""));
 
     @BeforeEach
     void join() throws IOException {
         store = joined(temp.resolve("node"), Role.PEER);
     }
 
-    private NodeStore joined(Path directory, Role role) throws IOException {
-        NodeStore nodeStore = new NodeStore(directory);
+    private LocalNodeStore joined(Path directory, Role role) throws IOException {
+        LocalNodeStore nodeStore = new LocalNodeStore(directory);
         nodeStore.createKeys();
         KeyPair tls = KeyPairs.generateP256();
         NodeIdentity identity = new NodeIdentity(CLUSTER, role, NodeId.of(1));
@@ -76,7 +76,7 @@ class TrustBundleUpdateTest {
         return nodeStore;
     }
 
-    private static VerifiedNetmapStore netmapStore(NodeStore store) throws IOException {
+    private static VerifiedNetmapStore netmapStore(LocalNodeStore store) throws IOException {
         var verifier = new NetmapVerifier(CLUSTER, store.identityStore()::trustedCas, InstantSource.system());
         return new VerifiedNetmapStore(store, NodeId.of(1), verifier);
     }
@@ -152,7 +152,7 @@ class TrustBundleUpdateTest {
 
     @Test
     void netmapDoesNotChangeManagerTrustBundle() throws IOException {
-        NodeStore manager = joined(temp.resolve("manager"), Role.MGMT);
+        LocalNodeStore manager = joined(temp.resolve("manager"), Role.MGMT);
         netmapStore(manager).accept(netmap(1, oldCa, published, published));
         assertEquals(initial, manager.identityStore().trustBundle());
     }

@@ -49,7 +49,7 @@ class VerifiedNetmapStoreTest {
 
     private VerifiedNetmapStore netmapStore(InstantSource clock) throws IOException {
         var verifier = new NetmapVerifier(CLUSTER, () -> TrustBundle.of(ca.certificate()), clock);
-        return new VerifiedNetmapStore(new NodeStore(directory), NodeId.of(1), verifier);
+        return new VerifiedNetmapStore(new LocalNodeStore(directory), NodeId.of(1), verifier);
     }
 
     private VerifiedNetmapStore netmapStore() throws IOException {
@@ -125,7 +125,7 @@ class VerifiedNetmapStoreTest {
         netmapStore().accept(netmap(2, 40));
         VerifiedNetmapStore restarted = netmapStore();
 
-        NodeStore store = new NodeStore(directory);
+        LocalNodeStore store = new LocalNodeStore(directory);
         VerifiedNetmapStore clockAtEpoch = netmapStore(InstantSource.fixed(Instant.EPOCH));
         SignedNetmap stored = store.netmapFile().read().orElseThrow();
 
@@ -151,7 +151,7 @@ class VerifiedNetmapStoreTest {
 
         assertThrows(CryptoException.class, () -> netmapStore.accept(netmap(1, 3)));
         VerifiedNetmapStore restarted = netmapStore();
-        restarted.restore(new NodeStore(directory).netmapFile().read().orElseThrow());
+        restarted.restore(new LocalNodeStore(directory).netmapFile().read().orElseThrow());
         assertFailsWith(CryptoException.class, "retired", () -> restarted.accept(netmap(1, 3)));
     }
 

@@ -42,7 +42,7 @@ public record CommandRejection(Reason reason, String message) {
         /** The IP address to release is neither reserved nor waiting to be reused. */
         ADDRESS_UNKNOWN("address-unknown", Category.NOT_FOUND),
         /**
-         * The command conflicts with a signing key rotation. The keys changed after the command was created, or a
+         * The command does not match the current signing keys. The keys changed after the command was created, or a
          * rotation is in progress. Check the keys, then retry.
          */
         SIGNING_KEY_OUTDATED("signing-key-outdated", Category.CONFLICT),

@@ -3,7 +3,7 @@ package io.wgfabric.cli;
 import static java.util.stream.Collectors.joining;
 
 import io.wgfabric.agent.JoinClient;
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
@@ -146,7 +146,7 @@ abstract class AgentCommand implements Callable<Integer> {
         @Override
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
-            NodeStore store = nodeOptions.store();
+            LocalNodeStore store = nodeOptions.store();
             int nextPort = wireguardPort == 65_535 ? wireguardPort - 1 : wireguardPort + 1;
             NodeName nodeName = new NodeName(name == null ? DefaultNodeName.toNodeName("peer") : name);
             int standbyPort = sparePort == null ? nextPort : sparePort;
@@ -185,7 +185,7 @@ abstract class AgentCommand implements Callable<Integer> {
         @Override
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
-            NodeStore store = nodeOptions.store();
+            LocalNodeStore store = nodeOptions.store();
             IdentityStore.Identity identity = store.identity();
             nodeOptions.println("Starting node " + identity.name() + " on " + identity.interfaceName() + ".");
             return agentOptions.runAgent(store, managerOption.addressStrings(), false, nodeOptions.out());

@@ -2,7 +2,7 @@ package io.wgfabric.cli;
 
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.ClusterLeaveClient;
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.cli.support.FastArgParser;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -32,7 +32,7 @@ final class AgentOptions {
     }
 
     /** Runs the agent until the process is stopped or the node is removed. The given managers are tried first. */
-    int runAgent(NodeStore store, List<String> managers, boolean leaveOnStop, PrintWriter out)
+    int runAgent(LocalNodeStore store, List<String> managers, boolean leaveOnStop, PrintWriter out)
             throws IOException, InterruptedException {
         Agent agent = Agent.start(store, managers);
         if (metricsFile != null) {
@@ -58,7 +58,7 @@ final class AgentOptions {
         return 0;
     }
 
-    private static void leave(NodeStore store) {
+    private static void leave(LocalNodeStore store) {
         try {
             ClusterLeaveClient.leave(store);
         } catch (IOException | RuntimeException e) {

@@ -6,8 +6,8 @@ import static io.wgfabric.cli.output.TableCellFormatter.bytes;
 import io.wgfabric.agent.ClusterLeaveClient;
 import io.wgfabric.agent.ExitNodeSelector;
 import io.wgfabric.agent.LocalNodeStatus;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
@@ -74,8 +74,8 @@ final class PeerCommand {
                 description = "Data directory of the node (env FABRIC_DATA). Default: /var/lib/fabric.")
         private @Nullable Path dataDir;
 
-        NodeStore store() {
-            return new NodeStore(ApiClientOptions.resolveDataDir(dataDir));
+        LocalNodeStore store() {
+            return new LocalNodeStore(ApiClientOptions.resolveDataDir(dataDir));
         }
 
         void readOptions(FastArgParser parser) {
@@ -112,13 +112,13 @@ final class PeerCommand {
         @Mixin
         private OutputPrinter printer = new OutputPrinter();
 
-        private @Nullable NodeStore runningNode;
+        private @Nullable LocalNodeStore runningNode;
 
         /**
          * Makes this command show the status of the agent running in this process. Returns false for JSON or YAML
          * output, because the agent would then keep the serialization library in memory.
          */
-        boolean bindTo(NodeStore store) {
+        boolean bindTo(LocalNodeStore store) {
             runningNode = store;
             return printer.isTable();
         }
@@ -204,7 +204,7 @@ final class PeerCommand {
 
         @Override
         public Integer call() throws IOException {
-            NodeStore store = nodeOptions.store();
+            LocalNodeStore store = nodeOptions.store();
             IdentityStore.Identity identity = store.identity();
             NodeClientFactory.of(store).call("POST", "/v1/nodes/" + identity.node() + "/rotate", null, String.class);
             nodeOptions.println("Started key rotation for node " + identity.name() + ".");
@@ -244,9 +244,9 @@ final class PeerCommand {
         @Override
         public Integer call() throws IOException {
             // A manager can advertise routes like any node, for example as the exit node for its devices.
-            NodeStore managerStore = new NodeStore(
+            LocalNodeStore managerStore = new LocalNodeStore(
                     DataDirectory.nodeDirectory(nodeOptions.store().directory()));
-            NodeStore store = managerStore.hasJoined() ? managerStore : nodeOptions.store();
+            LocalNodeStore store = managerStore.hasJoined() ? managerStore : nodeOptions.store();
             IdentityStore.Identity identity = store.identity();
             boolean hub = routes.contains("hub");
             List<String> subnets = NodeCommand.noneToEmpty(routes).stream()
@@ -285,7 +285,7 @@ final class PeerCommand {
          * subnet's traffic unencrypted.
          */
         private static void requireApprovedRoutesRetained(
-                NodeStore store, IdentityStore.Identity identity, List<String> advertised) throws IOException {
+                LocalNodeStore store, IdentityStore.Identity identity, List<String> advertised) throws IOException {
             List<String> withdrawn = LocalNodeStatus.netmap(store, identity)
                     .member(identity.node())
                     .flatMap(self -> Optional.ofNullable(self.routes()))
@@ -318,7 +318,7 @@ final class PeerCommand {
 
         @Override
         public Integer call() throws IOException {
-            NodeStore store = nodeOptions.store();
+            LocalNodeStore store = nodeOptions.store();
             if (node.equals("off")) {
                 ExitNodeSelector.clear(store);
                 nodeOptions.println("Exit node disabled; this host uses its own default route.");
@@ -378,7 +378,7 @@ final class PeerCommand {
 
         @Override
         public Integer call() throws IOException {
-            NodeStore store = nodeOptions.store();
+            LocalNodeStore store = nodeOptions.store();
             NodeName nodeName = store.identity().name();
             confirmation.require("Leave the cluster and erase " + store.directory() + "?");
             if (force) {
@@ -391,7 +391,7 @@ final class PeerCommand {
             return 0;
         }
 
-        private static void leave(NodeStore store) throws IOException {
+        private static void leave(LocalNodeStore store) throws IOException {
             try {
                 ClusterLeaveClient.leave(store);
             } catch (ControlPlaneException e) {
@@ -403,7 +403,7 @@ final class PeerCommand {
             }
         }
 
-        private static void forceLeave(NodeStore store) throws IOException {
+        private static void forceLeave(LocalNodeStore store) throws IOException {
             if (LocalCliSocketServer.isListening(store.directory())) {
                 throw new IOException("the agent is running and would bring the tunnel back"
                         + " up; stop it first: systemctl stop fabric-agent");

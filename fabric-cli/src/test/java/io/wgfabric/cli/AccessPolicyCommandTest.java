@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.manager.server.ClusterTestBase;
@@ -46,7 +46,8 @@ class AccessPolicyCommandTest extends ClusterTestBase {
     }
 
     private void join(ManagerServer manager, String name) throws Exception {
-        TestCluster.joinAsPeer(new NodeStore(root.resolve(name)), name, TestCluster.issueToken(manager, Role.PEER, 1));
+        TestCluster.joinAsPeer(
+                new LocalNodeStore(root.resolve(name)), name, TestCluster.issueToken(manager, Role.PEER, 1));
     }
 
     /**

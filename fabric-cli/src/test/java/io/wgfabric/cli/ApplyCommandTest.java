@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeName;
@@ -72,7 +72,8 @@ class ApplyCommandTest extends ClusterTestBase {
     }
 
     private void join(ManagerServer manager, String name, String token, String... advertised) throws IOException {
-        NodeStore store = new NodeStore(root.resolve(manager.settings().name() + "-" + name));
+        LocalNodeStore store =
+                new LocalNodeStore(root.resolve(manager.settings().name() + "-" + name));
         JoinClient.join(
                 store,
                 new JoinClient.JoinOptions(

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.JoinClient;
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
@@ -99,7 +99,7 @@ class JsonLoggingTest extends ClusterTestBase {
         FABRIC_LOGGER.setLevel(Level.INFO);
         FABRIC_LOGGER.addHandler(handler);
         try {
-            JoinClient.join(new NodeStore(root.resolve("p1")), joinParameters(token, "web-1"));
+            JoinClient.join(new LocalNodeStore(root.resolve("p1")), joinParameters(token, "web-1"));
             await().until(() -> !recordsContaining("web-1) joined").isEmpty()
                     || !recordsContaining(") joined from").isEmpty());
             String agentRequestId = loggedRequestId("Joined the cluster as web-1");
@@ -107,7 +107,7 @@ class JsonLoggingTest extends ClusterTestBase {
 
             ControlPlaneException rejection = assertThrows(
                     ControlPlaneException.class,
-                    () -> JoinClient.join(new NodeStore(root.resolve("p2")), joinParameters(token, "web-2")));
+                    () -> JoinClient.join(new LocalNodeStore(root.resolve("p2")), joinParameters(token, "web-2")));
 
             CapturedCliResult audit = CapturedCliResult.executeIn(root.resolve("m1"), "audit", "-o", "json");
             assertTrue(agentRequestId.startsWith("join:"), agentRequestId);

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.ManagerServer;
@@ -326,7 +326,7 @@ class RootCommandTest {
 
     @Test
     void watchStreamToleratesSlowTlsHandshake() throws Exception {
-        NodeStore manager = new NodeStore(cluster.dataDirectory("m1").resolve("node"));
+        LocalNodeStore manager = new LocalNodeStore(cluster.dataDirectory("m1").resolve("node"));
         try (DelayingProxy proxy = new DelayingProxy(server.settings().port(), Duration.ofMillis(2_500))) {
             ControlPlaneClient client = NodeClientFactory.of(manager, List.of("127.0.0.1:" + proxy.port()));
             int connections = 0;

@@ -4,7 +4,7 @@ import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
@@ -33,7 +33,8 @@ class SigningKeyCommandTest extends ClusterTestBase {
     @Test
     void retiringCaRequiresYesWhileNodesHaveOldCertificates() throws Exception {
         ManagerServer manager = cluster.init("m1");
-        TestCluster.joinAsPeer(new NodeStore(root.resolve("p1")), "p1", TestCluster.issueToken(manager, Role.PEER, 1));
+        TestCluster.joinAsPeer(
+                new LocalNodeStore(root.resolve("p1")), "p1", TestCluster.issueToken(manager, Role.PEER, 1));
         await().atMost(TIMEOUT).until(() -> featureLevel(manager) >= 2);
         assertTrue(run("key", "list").out().lines().findFirst().orElseThrow().matches("KEY +STATE .* OUTDATED NODES"));
 

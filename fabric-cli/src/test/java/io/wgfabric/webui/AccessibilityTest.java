@@ -8,7 +8,7 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.codec.Json;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ class AccessibilityTest {
         fabric = new BrowserTestCluster(
                 root,
                 1,
-                (name, other, id) -> TunnelReport.direct(id, other.equals("p3") || name.equals("p3") ? null : 90L));
+                (name, other, id) -> TunnelStatus.direct(id, other.equals("p3") || name.equals("p3") ? null : 90L));
         for (int number = 1; number <= 4; number++) {
             fabric.nodes.join("p" + number, fabric.createToken(1));
         }

@@ -1,6 +1,6 @@
 package io.wgfabric.webui;
 
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
@@ -8,7 +8,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.codec.Json;
@@ -40,7 +40,7 @@ final class BrowserTestCluster implements AutoCloseable {
     final SimulatedNodes nodes;
 
     BrowserTestCluster(Path root, int count) throws IOException {
-        this(root, count, (name, other, id) -> TunnelReport.direct(id, 7L));
+        this(root, count, (name, other, id) -> TunnelStatus.direct(id, 7L));
     }
 
     BrowserTestCluster(Path root, int count, SimulatedNodes.PairReporter pairReporter) throws IOException {
@@ -87,7 +87,7 @@ final class BrowserTestCluster implements AutoCloseable {
 
         @Override
         public RunningAgent start(IdentityStore node, ServerSettings settings) throws IOException {
-            nodes.startHeartbeats(settings.name(), new NodeStore(node));
+            nodes.startHeartbeats(settings.name(), new LocalNodeStore(node));
             return new RunningAgent() {
                 @Override
                 public Optional<Endpoint> observedEndpoint(NodeId other) {

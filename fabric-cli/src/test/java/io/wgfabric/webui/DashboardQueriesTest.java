@@ -4,8 +4,8 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.core.codec.Json;
@@ -149,7 +149,7 @@ class DashboardQueriesTest {
     private void awaitData(BrowserTestCluster fixture, Set<String> queries) throws IOException, InterruptedException {
         String token = fixture.createToken(1000);
         fixture.nodes.join("listener", token);
-        NodeStore watcher = new NodeStore(root.resolve("managers/nodes/listener"));
+        LocalNodeStore watcher = new LocalNodeStore(root.resolve("managers/nodes/listener"));
         try (InputStream watchStream = NodeClientFactory.of(watcher).openStream("/v1/watch")) {
             assertTrue(watchStream.read() >= 0);
             Set<String> pending = new TreeSet<>(queries);

@@ -8,7 +8,7 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import java.awt.image.BufferedImage;
 import java.awt.image.DataBuffer;
 import java.awt.image.IndexColorModel;
@@ -91,14 +91,14 @@ class DocumentationScreenshotsTest {
         return new IndexColorModel(8, colors.length, colors, 0, false, -1, DataBuffer.TYPE_BYTE);
     }
 
-    private static TunnelReport pairReport(String name, String other, NodeId otherId, NodeId relay) {
+    private static TunnelStatus pairReport(String name, String other, NodeId otherId, NodeId relay) {
         boolean involvesManager = name.startsWith("m") || other.startsWith("m");
         boolean differentSites = name.startsWith("berlin") != other.startsWith("berlin");
         long hash = hash(name.compareTo(other) < 0 ? name + other : other + name);
         if (!involvesManager && differentSites && Math.floorMod(hash, 5) != 0) {
-            return TunnelReport.relayed(otherId, relay);
+            return TunnelStatus.relayed(otherId, relay);
         }
-        return TunnelReport.direct(otherId, Math.floorMod(hash >>> 8, 125L));
+        return TunnelStatus.direct(otherId, Math.floorMod(hash >>> 8, 125L));
     }
 
     private static long hash(String text) {
@@ -116,7 +116,7 @@ class DocumentationScreenshotsTest {
                 Files.createDirectory(root.resolve(name)),
                 managers,
                 (self, other, otherId) -> holder[0] == null
-                        ? TunnelReport.direct(otherId, 1L)
+                        ? TunnelStatus.direct(otherId, 1L)
                         : pairReport(self, other, otherId, relay(holder[0])));
         return holder[0];
     }

@@ -1,11 +1,11 @@
 package io.wgfabric.webui;
 
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.Heartbeat;
@@ -35,7 +35,7 @@ final class SimulatedNodes implements AutoCloseable {
 
     /** Supplies the tunnel status that a simulated node reports for a peer. Null means no report. */
     interface PairReporter {
-        @Nullable TunnelReport report(String name, String other, NodeId otherId);
+        @Nullable TunnelStatus report(String name, String other, NodeId otherId);
     }
 
     private record HeartbeatSender(NodeId id, ControlPlaneClient client) {}
@@ -56,13 +56,13 @@ final class SimulatedNodes implements AutoCloseable {
 
     /** Joins a peer and starts sending its heartbeats. */
     NodeId join(String name, String token) throws IOException {
-        NodeStore store = new NodeStore(root.resolve("nodes").resolve(name));
+        LocalNodeStore store = new LocalNodeStore(root.resolve("nodes").resolve(name));
         TestCluster.joinAsPeer(store, name, token);
         return startHeartbeats(name, store);
     }
 
     /** Starts sending heartbeats for a node that has already joined. */
-    NodeId startHeartbeats(String name, NodeStore store) throws IOException {
+    NodeId startHeartbeats(String name, LocalNodeStore store) throws IOException {
         HeartbeatSender sender = new HeartbeatSender(store.identity().node(), NodeClientFactory.of(store));
         senders.put(name, sender);
         return sender.id();
@@ -88,23 +88,23 @@ final class SimulatedNodes implements AutoCloseable {
         }
     }
 
-    private @Nullable TunnelReport report(String name, String other, NodeId otherId) {
+    private @Nullable TunnelStatus report(String name, String other, NodeId otherId) {
         return stopped.contains(other)
-                ? TunnelReport.direct(otherId, EXPIRED_SESSION_SECONDS)
+                ? TunnelStatus.direct(otherId, EXPIRED_SESSION_SECONDS)
                 : pairReporter.report(name, other, otherId);
     }
 
     private Heartbeat heartbeat(String name, int round) {
-        List<TunnelReport> reports = new TreeMap<>(senders)
+        List<TunnelStatus> reports = new TreeMap<>(senders)
                 .entrySet().stream()
                         .filter(other -> !other.getKey().equals(name))
                         .map(other ->
                                 report(name, other.getKey(), other.getValue().id()))
                         .filter(report -> report != null)
                         .toList();
-        List<TunnelReport> rotated = new ArrayList<>(reports);
+        List<TunnelStatus> rotated = new ArrayList<>(reports);
         Collections.rotate(rotated, -round * Heartbeat.MAX_PAIRS);
-        List<TunnelReport> sample = rotated.subList(0, Math.min(reports.size(), Heartbeat.MAX_PAIRS));
+        List<TunnelStatus> sample = rotated.subList(0, Math.min(reports.size(), Heartbeat.MAX_PAIRS));
         long newest = reports.stream()
                 .filter(report -> report.handshakeSeconds() != null)
                 .mapToLong(report -> report.handshakeSeconds())

@@ -31,7 +31,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.core.manager.LeaderController;
+import io.wgfabric.core.manager.LeaderControlLoop;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.NodePresenceTracker;
@@ -62,7 +62,7 @@ class EmbeddedFabricTest {
 
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final NodePresenceTracker presence = new NodePresenceTracker(() -> now);
-    private final LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, () -> now);
+    private final LeaderControlLoop controller = new LeaderControlLoop(fabric.fabric(), log(), presence, () -> now);
     private int requests;
 
     private TokenIssuer.IssuedToken token(int uses) {
@@ -198,7 +198,7 @@ class EmbeddedFabricTest {
         publish(a, InterfaceSlot.SPARE);
         convergeAndTick(a);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a node that is only briefly silent");
-        now = now.plus(LeaderController.SKIP_SILENT_AFTER);
+        now = now.plus(LeaderControlLoop.SKIP_SILENT_AFTER);
         convergeAndTick(a);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
@@ -219,7 +219,7 @@ class EmbeddedFabricTest {
         tickAcrossDrainDelay();
         assertEquals(
                 KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a peer that has only just gone silent");
-        now = now.plus(LeaderController.SKIP_SILENT_AFTER);
+        now = now.plus(LeaderControlLoop.SKIP_SILENT_AFTER);
         presence.recordHeartbeat(a.node().id(), waiting);
         tickAcrossDrainDelay();
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
@@ -238,7 +238,7 @@ class EmbeddedFabricTest {
         presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
         convergeAndTick(a);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
-        now = now.plus(LeaderController.PHASE_TIMEOUT);
+        now = now.plus(LeaderControlLoop.PHASE_TIMEOUT);
         presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
         convergeAndTick(a);
         tickAcrossDrainDelay();
@@ -265,7 +265,7 @@ class EmbeddedFabricTest {
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
         controller.tick();
-        now = now.plus(LeaderController.PHASE_TIMEOUT);
+        now = now.plus(LeaderControlLoop.PHASE_TIMEOUT);
         presence.recordHeartbeat(a.node().id(), convergedAt(Revision.ZERO));
         controller.tick();
         assertTrue(view().node(a.node().id()).orElseThrow().rotation() == null);
@@ -310,7 +310,7 @@ class EmbeddedFabricTest {
 
     private void tickAcrossDrainDelay() {
         controller.tick();
-        now = now.plus(LeaderController.DRAIN_DELAY);
+        now = now.plus(LeaderControlLoop.DRAIN_DELAY);
         controller.tick();
     }
 

@@ -303,7 +303,7 @@ class JGroupsLogTest {
                         cluster.name(), "a", TestPorts.allocate(), inUse, List.of())
                 .build();
         ReplicatedLogException rejection =
-                assertThrows(ReplicatedLogException.class, () -> second.start(new RecordingReplica()));
+                assertThrows(ReplicatedLogException.class, () -> second.start(new CommandRecordingReplica()));
         assertTrue(String.valueOf(rejection.getMessage()).contains("in use"), rejection.toString());
         second.close();
     }

@@ -30,7 +30,7 @@ class LeaderFailoverTest {
         try (RaftMemberProcess a = members.startProcess("a", directory);
                 RaftMemberProcess b = members.startProcess("b", directory);
                 JGroupsLog log = members.newLog("c", directory)) {
-            RecordingReplica replica = new RecordingReplica();
+            CommandRecordingReplica replica = new CommandRecordingReplica();
             log.start(replica);
             List<String> acknowledged = new ArrayList<>();
             await().atMost(Duration.ofSeconds(20))
@@ -61,9 +61,9 @@ class LeaderFailoverTest {
         try (RaftMemberProcess a = members.startProcess("a", directory);
                 JGroupsLog b = members.newLog("b", directory);
                 JGroupsLog c = members.newLog("c", directory)) {
-            RecordingReplica replica = new RecordingReplica();
+            CommandRecordingReplica replica = new CommandRecordingReplica();
             b.start(replica);
-            c.start(new RecordingReplica());
+            c.start(new CommandRecordingReplica());
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> "a".equals(b.status().leader()));
             get(b.addVoter("b", TIMEOUT));

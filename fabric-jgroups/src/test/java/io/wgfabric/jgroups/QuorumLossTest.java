@@ -31,7 +31,7 @@ class QuorumLossTest {
         try (RaftMemberProcess b = members.startProcess("b", directory);
                 RaftMemberProcess c = members.startProcess("c", directory);
                 JGroupsLog a = members.newLog("a", directory)) {
-            RecordingReplica replica = new RecordingReplica();
+            CommandRecordingReplica replica = new CommandRecordingReplica();
             a.start(replica);
             for (String voter : List.of("b", "c")) {
                 a.addVoter(voter, Duration.ofSeconds(20)).toCompletableFuture().get(25, TimeUnit.SECONDS);

@@ -79,7 +79,7 @@ public final class RaftMemberProcess implements AutoCloseable {
             builder.bootstrap();
         }
         try (JGroupsLog log = builder.build()) {
-            log.start(new RecordingReplica());
+            log.start(new CommandRecordingReplica());
             while (System.in.read() >= 0) {
                 // block until the parent exits
             }

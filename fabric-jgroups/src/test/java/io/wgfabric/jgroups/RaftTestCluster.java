@@ -30,7 +30,7 @@ final class RaftTestCluster implements AutoCloseable {
     /** The maximum wait for a JGroups membership view. On a busy machine, views can lag far behind the Raft log. */
     static final Duration VIEW_TIMEOUT = Duration.ofMinutes(1);
 
-    record TestMember(String id, JGroupsLog log, RecordingReplica replica) {
+    record TestMember(String id, JGroupsLog log, CommandRecordingReplica replica) {
         private void awaitLeader() {
             if (log.status().leader() == null) {
                 awaitUntil(() -> log.status().leader() != null);
@@ -107,7 +107,7 @@ final class RaftTestCluster implements AutoCloseable {
         JGroupsLog.Builder builder =
                 LoopbackRaftClusterConfig.builder(name, id, address, directory.resolve(id), addresses);
         JGroupsLog log = customizer.apply(builder).build();
-        RecordingReplica replica = new RecordingReplica();
+        CommandRecordingReplica replica = new CommandRecordingReplica();
         log.start(replica);
         TestMember node = new TestMember(id, log, replica);
         nodes.put(id, node);

@@ -48,8 +48,8 @@ class StoppedNodeRaftLogTest {
         return StoppedNodeRaftLog.open(tempDir.resolve(id), cluster.name(), id);
     }
 
-    private static RecordingReplica replay(StoppedNodeRaftLog log) throws IOException {
-        RecordingReplica recorder = new RecordingReplica();
+    private static CommandRecordingReplica replay(StoppedNodeRaftLog log) throws IOException {
+        CommandRecordingReplica recorder = new CommandRecordingReplica();
         log.replay(recorder);
         return recorder;
     }
@@ -116,7 +116,7 @@ class StoppedNodeRaftLogTest {
 
     @Test
     void logCreatedFromSnapshotReplicatesToNewMember() throws Exception {
-        RecordingReplica source = new RecordingReplica();
+        CommandRecordingReplica source = new CommandRecordingReplica();
         source.apply(1, "old".getBytes(UTF_8));
         byte[] state = source.snapshot().get();
         StoppedNodeRaftLog.create(tempDir.resolve("a"), cluster.name(), "a", state);

@@ -32,7 +32,7 @@ public final class DnsConfigurator {
     private static final long RETRY_NANOS = Duration.ofSeconds(15).toNanos();
 
     /** The DNS domains registered with the host's resolver for one interface. Recreating the interface drops them. */
-    private record ResolverRegistration(HostResolver resolver, int interfaceIndex, List<String> domains) {}
+    private record ResolverRegistration(SystemDnsService resolver, int interfaceIndex, List<String> domains) {}
 
     private final String interfaceName;
     private final boolean managesHostDns;
@@ -69,10 +69,10 @@ public final class DnsConfigurator {
         }
         Address address = self.addresses().get(0);
         serveDevices(netmap, self);
-        String resolvConf = managesHostDns ? HostResolver.readResolvConf() : "";
-        HostResolver resolver = HostResolver.detect(resolvConf);
+        String resolvConf = managesHostDns ? SystemDnsService.readResolvConf() : "";
+        SystemDnsService resolver = SystemDnsService.detect(resolvConf);
         List<Endpoint> upstreams =
-                new ArrayList<>(resolver == HostResolver.RESOLVCONF ? servers(resolvConf) : List.of());
+                new ArrayList<>(resolver == SystemDnsService.RESOLVCONF ? servers(resolvConf) : List.of());
         boolean listed = upstreams.remove(new Endpoint(address, DNS_PORT));
         config = new DnsServer.DnsConfig(netmap, upstreams);
         List<String> domains = Stream.concat(
@@ -82,7 +82,7 @@ public final class DnsConfigurator {
                 .toList();
         ResolverRegistration desired =
                 new ResolverRegistration(resolver, link.getIndex(), enabled ? domains : List.of());
-        boolean needsRetry = !lastError.isEmpty() || (enabled && resolver == HostResolver.RESOLVCONF && !listed);
+        boolean needsRetry = !lastError.isEmpty() || (enabled && resolver == SystemDnsService.RESOLVCONF && !listed);
         if (!desired.equals(registration) || (needsRetry && System.nanoTime() - lastAttemptNanos > RETRY_NANOS)) {
             register(desired, address);
         }
@@ -113,7 +113,7 @@ public final class DnsConfigurator {
         }
         deviceConfig = new DnsServer.DnsConfig(
                 netmap,
-                servers(HostResolver.readResolvConf()).stream()
+                servers(SystemDnsService.readResolvConf()).stream()
                         .filter(server -> !server.address().equals(address))
                         .toList());
         if (deviceServer == null && NetworkInterface.getByInetAddress(address.toInetAddress()) != null) {
@@ -159,7 +159,8 @@ public final class DnsConfigurator {
             if (desired.domains().isEmpty()) {
                 unregister(desired.resolver());
             } else {
-                Endpoint target = desired.resolver() == HostResolver.RESOLVCONF ? listen(address, DNS_PORT) : server;
+                Endpoint target =
+                        desired.resolver() == SystemDnsService.RESOLVCONF ? listen(address, DNS_PORT) : server;
                 desired.resolver().register(interfaceName, target, desired.domains());
             }
             lastError = "";
@@ -179,7 +180,7 @@ public final class DnsConfigurator {
         return endpoint;
     }
 
-    private void unregister(HostResolver resolver) {
+    private void unregister(SystemDnsService resolver) {
         try {
             resolver.unregister(interfaceName);
         } catch (NetworkConfigException e) {
@@ -191,7 +192,7 @@ public final class DnsConfigurator {
     /** Removes this node's DNS configuration from the host. This includes leftovers from another process. */
     public void clear() {
         hostsFile.update(null);
-        unregister(HostResolver.detect(managesHostDns ? HostResolver.readResolvConf() : ""));
+        unregister(SystemDnsService.detect(managesHostDns ? SystemDnsService.readResolvConf() : ""));
         registration = null;
         release();
     }

@@ -1,7 +1,7 @@
 package io.wgfabric.agent.metrics;
 
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -58,10 +58,10 @@ public record NodeMetrics(
     }
 
     private void appendPeerMetrics(MetricsText out) {
-        List<TunnelReport> reports = stats.reports();
+        List<TunnelStatus> reports = stats.reports();
         long relayed = reports.stream().filter(pair -> pair.via() != null).count();
         List<Long> handshakeAges = reports.stream()
-                .map(TunnelReport::handshakeSeconds)
+                .map(TunnelStatus::handshakeSeconds)
                 .filter(Objects::nonNull)
                 .toList();
         int direct = handshakeAges.size();

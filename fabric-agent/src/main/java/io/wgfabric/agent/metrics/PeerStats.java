@@ -4,7 +4,7 @@ import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.wire.Heartbeat.TrafficStats;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param traffic null until the interfaces have been read
  * @param reports one report per peer, in netmap order
  */
-public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<TunnelReport> reports) {
+public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<TunnelStatus> reports) {
     public static final PeerStats NONE = new PeerStats(0, null, List.of());
 
     public PeerStats {
@@ -32,18 +32,18 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
     }
 
     public static PeerStats of(Netmap netmap, Map<NodeId, PeerPath> paths, ObservedWireGuardState actual, Instant now) {
-        List<TunnelReport> reports = new ArrayList<>();
+        List<TunnelStatus> reports = new ArrayList<>();
         for (Netmap.Member member : netmap.members()) {
             PeerPath path = paths.get(member.id());
             if (path instanceof PeerPath.Relayed relayed) {
-                reports.add(TunnelReport.relayed(member.id(), relayed.via()));
+                reports.add(TunnelStatus.relayed(member.id(), relayed.via()));
             } else if (path != null) {
                 Stream<ObservedPeerState> entries = Stream.of(
                                 actual.main().peers().get(member.keys().main()),
                                 actual.spare().peers().get(member.keys().spare()))
                         .filter(Objects::nonNull);
                 LongSummaryStatistics ages = handshakeAges(entries, now);
-                reports.add(TunnelReport.direct(member.id(), ages.getCount() == 0 ? null : ages.getMin()));
+                reports.add(TunnelStatus.direct(member.id(), ages.getCount() == 0 ? null : ages.getMin()));
             }
         }
         PeerStats totals = of(actual, now);

@@ -1,7 +1,7 @@
 package io.wgfabric.agent.metrics;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -19,7 +19,7 @@ public final class PeerStatusSampler {
     /** The number of heartbeats needed to report every peer's status once. Very many peers need more. */
     static final int HEARTBEATS_PER_CYCLE = 4;
 
-    private Map<NodeId, TunnelReport> reported = new HashMap<>();
+    private Map<NodeId, TunnelStatus> reported = new HashMap<>();
     private int cursor;
 
     /**
@@ -28,13 +28,13 @@ public final class PeerStatusSampler {
      * @param all all reports, in a stable order
      * @param afterIdle whether heartbeats were skipped before this one, in which case it covers a full cycle
      */
-    public List<TunnelReport> next(List<TunnelReport> all, boolean afterIdle) {
+    public List<TunnelStatus> next(List<TunnelStatus> all, boolean afterIdle) {
         int size = all.size();
         int from = size == 0 ? 0 : cursor % size;
-        List<TunnelReport> rotated = new ArrayList<>(all);
+        List<TunnelStatus> rotated = new ArrayList<>(all);
         Collections.rotate(rotated, -from);
         int batchSize = afterIdle ? size : (size + HEARTBEATS_PER_CYCLE - 1) / HEARTBEATS_PER_CYCLE;
-        List<TunnelReport> selected = new ArrayList<>(rotated.subList(0, batchSize));
+        List<TunnelStatus> selected = new ArrayList<>(rotated.subList(0, batchSize));
         rotated.subList(batchSize, size).stream().filter(this::hasChanged).forEach(selected::add);
         if (selected.size() > Heartbeat.MAX_PAIRS) {
             // Too many changes to fit. Fall back to pure round-robin, so that no peer is starved.
@@ -42,7 +42,7 @@ public final class PeerStatusSampler {
             selected = rotated.subList(0, batchSize);
         }
         cursor = from + batchSize;
-        Map<NodeId, TunnelReport> updated = new HashMap<>();
+        Map<NodeId, TunnelStatus> updated = new HashMap<>();
         all.stream().filter(pair -> !hasChanged(pair)).forEach(pair -> updated.put(pair.other(), pair));
         selected.forEach(pair -> updated.put(pair.other(), pair));
         reported = updated;
@@ -53,8 +53,8 @@ public final class PeerStatusSampler {
      * Returns whether a tunnel's status has changed since the last report. A new path or a new handshake counts as a
      * change.
      */
-    private boolean hasChanged(TunnelReport report) {
-        TunnelReport previous = reported.get(report.other());
+    private boolean hasChanged(TunnelStatus report) {
+        TunnelStatus previous = reported.get(report.other());
         if (previous == null) {
             return true;
         }

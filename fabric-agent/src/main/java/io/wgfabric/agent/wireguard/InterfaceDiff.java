@@ -39,7 +39,7 @@ final class InterfaceDiff {
             DesiredWireGuardState desired,
             InterfaceKeyAndPort key,
             ObservedInterfaceState actual,
-            KeyRotationInterfaceSelector assignment,
+            PeerMigrationPlanner assignment,
             Instant now) {
         this.slot = slot;
         this.desired = desired;
@@ -62,8 +62,7 @@ final class InterfaceDiff {
      * of both ends, so an entry keeps its PSK while the interface keeps its old key. It also keeps a PSK that this node
      * no longer knows, to avoid breaking the tunnel.
      */
-    private @Nullable PresharedKey selectPsk(
-            DesiredPeer peer, PublicKey peerKey, KeyRotationInterfaceSelector assignment) {
+    private @Nullable PresharedKey selectPsk(DesiredPeer peer, PublicKey peerKey, PeerMigrationPlanner assignment) {
         PresharedKey desiredPsk = peer.psk(slot);
         ObservedPeerState entry = rekeys ? null : actual.peers().get(peerKey);
         if (entry == null) {
@@ -75,7 +74,7 @@ final class InterfaceDiff {
     }
 
     private PeerConfig peerConfig(
-            DesiredPeer peer, PublicKey peerKey, PresharedKey psk, KeyRotationInterfaceSelector assignment) {
+            DesiredPeer peer, PublicKey peerKey, PresharedKey psk, PeerMigrationPlanner assignment) {
         if (!peer.initiator()) {
             return new PeerConfig(peerKey, peer.allowedIps(), null, 0, psk);
         }

@@ -38,7 +38,7 @@ public final class Reconciler {
      * @param now the current time on the wall clock that produced the handshake times in {@code actual}
      */
     public static ReconcilePlan reconcile(DesiredWireGuardState desired, ObservedWireGuardState actual, Instant now) {
-        KeyRotationInterfaceSelector assignment = KeyRotationInterfaceSelector.decide(desired, actual, now);
+        PeerMigrationPlanner assignment = PeerMigrationPlanner.decide(desired, actual, now);
         List<InterfaceDiff> diffs = new ArrayList<>();
         diffs.add(new InterfaceDiff(MAIN, desired, desired.main(), actual.main(), assignment, now));
         InterfaceKeyAndPort spare = desired.spare();
@@ -70,7 +70,7 @@ public final class Reconciler {
     private static void retireSpare(
             DesiredWireGuardState desired,
             ObservedInterfaceState spare,
-            KeyRotationInterfaceSelector assignment,
+            PeerMigrationPlanner assignment,
             Instant now,
             List<WireGuardChange> changes) {
         Set<Prefix> memberPrefixes = new TreeSet<>();
@@ -100,7 +100,7 @@ public final class Reconciler {
     private static void putRoutes(
             DesiredWireGuardState desired,
             ObservedWireGuardState actual,
-            KeyRotationInterfaceSelector assignment,
+            PeerMigrationPlanner assignment,
             List<WireGuardChange> changes) {
         Map<Prefix, IpRoute> desiredRoutes = poolRoutes(desired);
         desiredRoutes.forEach((prefix, route) -> {

@@ -10,7 +10,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -54,10 +54,10 @@ class NodeMetricsTest {
                 2,
                 null,
                 List.of(
-                        TunnelReport.direct(NodeId.of(1), 12L),
-                        TunnelReport.direct(NodeId.of(2), 90L),
-                        TunnelReport.direct(NodeId.of(3), null),
-                        TunnelReport.relayed(NodeId.of(4), NodeId.of(1))));
+                        TunnelStatus.direct(NodeId.of(1), 12L),
+                        TunnelStatus.direct(NodeId.of(2), 90L),
+                        TunnelStatus.direct(NodeId.of(3), null),
+                        TunnelStatus.relayed(NodeId.of(4), NodeId.of(1))));
 
         assertEquals(
                 Map.ofEntries(

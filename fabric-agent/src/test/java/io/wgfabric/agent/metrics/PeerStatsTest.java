@@ -16,7 +16,7 @@ import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.wire.Heartbeat.TrafficStats;
@@ -100,10 +100,10 @@ class PeerStatsTest {
 
         assertEquals(
                 List.of(
-                        TunnelReport.direct(NodeId.of(1), 70L),
-                        TunnelReport.direct(NodeId.of(2), 9L),
-                        TunnelReport.relayed(NodeId.of(3), NodeId.of(1)),
-                        TunnelReport.direct(NodeId.of(4), null)),
+                        TunnelStatus.direct(NodeId.of(1), 70L),
+                        TunnelStatus.direct(NodeId.of(2), 9L),
+                        TunnelStatus.relayed(NodeId.of(3), NodeId.of(1)),
+                        TunnelStatus.direct(NodeId.of(4), null)),
                 PeerStats.of(netmap, paths, actual, NOW).reports(),
                 "must report every peer but not the local node");
     }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -16,25 +16,25 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PeerStatusSamplerTest {
-    private static List<TunnelReport> reports(int count) {
+    private static List<TunnelStatus> reports(int count) {
         return LongStream.range(0, count)
-                .mapToObj(bits -> TunnelReport.direct(NodeId.of(bits), bits))
+                .mapToObj(bits -> TunnelStatus.direct(NodeId.of(bits), bits))
                 .toList();
     }
 
     @Test
     void reportsAllPeersFirstThenChangedAndRoundRobinPeers() {
         PeerStatusSampler sampler = new PeerStatusSampler();
-        List<TunnelReport> all = new ArrayList<>(reports(Heartbeat.MAX_PAIRS));
+        List<TunnelStatus> all = new ArrayList<>(reports(Heartbeat.MAX_PAIRS));
         assertEquals(all, sampler.next(all, false));
 
-        all.set(20, TunnelReport.direct(NodeId.of(20), 25L));
+        all.set(20, TunnelStatus.direct(NodeId.of(20), 25L));
         assertEquals(all.subList(8, 16), sampler.next(all, false), "an aging handshake must not count as a change");
 
-        all.set(1, TunnelReport.relayed(NodeId.of(1), NodeId.of(2)));
-        all.set(5, TunnelReport.direct(NodeId.of(5), 0L));
-        all.set(6, TunnelReport.direct(NodeId.of(6), null));
-        List<TunnelReport> expected = new ArrayList<>(all.subList(16, 24));
+        all.set(1, TunnelStatus.relayed(NodeId.of(1), NodeId.of(2)));
+        all.set(5, TunnelStatus.direct(NodeId.of(5), 0L));
+        all.set(6, TunnelStatus.direct(NodeId.of(6), null));
+        List<TunnelStatus> expected = new ArrayList<>(all.subList(16, 24));
         expected.addAll(List.of(all.get(1), all.get(5), all.get(6)));
         assertEquals(expected, sampler.next(all, false));
         assertEquals(all.subList(24, 32), sampler.next(all, false));
@@ -51,9 +51,9 @@ class PeerStatusSamplerTest {
                 minHeartbeats,
                 Math.max(minHeartbeats, PeerStatusSampler.HEARTBEATS_PER_CYCLE),
                 Math.max(minHeartbeats, PeerStatusSampler.HEARTBEATS_PER_CYCLE))) {
-            Set<TunnelReport> reported = new HashSet<>();
+            Set<TunnelStatus> reported = new HashSet<>();
             for (int beat = 0; beat < heartbeats; beat++) {
-                List<TunnelReport> batch = sampler.next(reports(count), false);
+                List<TunnelStatus> batch = sampler.next(reports(count), false);
                 assertTrue(batch.size() <= Heartbeat.MAX_PAIRS);
                 reported.addAll(batch);
             }
@@ -66,7 +66,7 @@ class PeerStatusSamplerTest {
         PeerStatusSampler sampler = new PeerStatusSampler();
         sampler.next(reports(500), false);
         sampler.next(reports(500), false);
-        Set<TunnelReport> reported = new HashSet<>();
+        Set<TunnelStatus> reported = new HashSet<>();
         for (int beat = 0; beat < PeerStatusSampler.HEARTBEATS_PER_CYCLE; beat++) {
             reported.addAll(sampler.next(reports(40), false));
         }

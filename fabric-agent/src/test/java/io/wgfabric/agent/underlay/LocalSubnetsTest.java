@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.LocalNodeStatus;
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.underlay.LocalSubnets.AttachedAddress;
 import io.wgfabric.agent.underlay.LocalSubnets.PoolOverlap;
@@ -135,7 +135,7 @@ class LocalSubnetsTest {
         String token = new JoinTokenCodec(CLUSTER, pair.getPrivate(), pair.getPublic()).sign(claims);
         JoinClient.JoinOptions options =
                 new JoinClient.JoinOptions(token, Role.PEER, new NodeName("a"), "wgf0", 51820, 51821, null, null);
-        NodeStore store = new NodeStore(temp.resolve("node"));
+        LocalNodeStore store = new LocalNodeStore(temp.resolve("node"));
 
         ControlPlaneException thrown = assertThrows(
                 ControlPlaneException.class,

@@ -298,7 +298,8 @@ public final class AgentlessDeviceCommand {
 
         @Option(
                 names = "--new-key",
-                description = "Generate a new WireGuard server key. You must then update every device's configuration.")
+                description =
+                        "Replace the WireGuard key of the gateway nodes. You must then update every device's configuration.")
         private boolean newKey;
 
         @Mixin
@@ -307,8 +308,8 @@ public final class AgentlessDeviceCommand {
         @Override
         protected void run() throws IOException {
             if (newKey) {
-                confirmation.require("Replace the server key for WireGuard clients such as phones?"
-                        + " They cannot connect until you update their configuration files.");
+                confirmation.require("Replace the gateways' WireGuard key? Phones and other agentless devices"
+                        + " cannot connect until you update their configuration.");
             }
             ManagerResponse<GatewayList> gateways = nodes == null && host == null && port == null && !newKey
                     ? client.api().getGateways()

@@ -2,7 +2,7 @@ package io.wgfabric.cli.cds;
 
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.JoinClient;
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.wireguard.ObservedInterfaceState;
@@ -56,7 +56,7 @@ final class AgentCdsTrainingRun {
         CdsTrainingRun.runCli("peer", "join", "--token", "none", "--data", directory.toString());
         var unusedStatus = FabricMain.run("peer", "join", "--token", "none", "--data", directory.toString());
         String token = Objects.requireNonNull(System.getenv(TOKEN_VARIABLE), TOKEN_VARIABLE);
-        NodeStore store = join(directory.resolve("p1"), token);
+        LocalNodeStore store = join(directory.resolve("p1"), token);
         FakeBackend backend = new FakeBackend();
         try (Agent agent = Agent.start(store, List.of(), backend)) {
             // Joining a second peer sends a netmap update to the first.
@@ -71,8 +71,8 @@ final class AgentCdsTrainingRun {
         System.exit(0);
     }
 
-    private static NodeStore join(Path directory, String token) throws IOException {
-        NodeStore store = new NodeStore(directory);
+    private static LocalNodeStore join(Path directory, String token) throws IOException {
+        LocalNodeStore store = new LocalNodeStore(directory);
         NodeName name = new NodeName(String.valueOf(directory.getFileName()));
         int port = CdsTrainingRun.freePort();
         var unused = JoinClient.join(

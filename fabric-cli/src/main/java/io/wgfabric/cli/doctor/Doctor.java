@@ -1,8 +1,8 @@
 package io.wgfabric.cli.doctor;
 
 import io.wgfabric.agent.LocalNodeStatus;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.node.GatewaySettings;
@@ -96,7 +96,7 @@ final class Doctor {
     }
 
     private static @Nullable ClientWithTrust connect(LocalNodeInfo installation) throws IOException {
-        NodeStore node = installation.node();
+        LocalNodeStore node = installation.node();
         if (node == null) {
             return null;
         }
@@ -145,7 +145,7 @@ final class Doctor {
         add(NodeHealthChecks.checkPortAvailable(port + "/tcp", option, HostFactsCollector.isTcpPortInUse(port)));
     }
 
-    private void checkNode(LocalNodeInfo installation, NodeStore node) {
+    private void checkNode(LocalNodeInfo installation, LocalNodeStore node) {
         try {
             X509Certificate certificate = node.identityStore().certificate();
             Instant now = clock.instant();
@@ -231,7 +231,7 @@ final class Doctor {
         findings.addAll(ManagerHealthChecks.checkClusterTime(reports));
         findings.addAll(ManagerHealthChecks.checkState(reports));
         findings.addAll(ManagerHealthChecks.checkVersions(reports));
-        NodeStore node = installation.node();
+        LocalNodeStore node = installation.node();
         if (node == null) {
             return;
         }
@@ -249,7 +249,7 @@ final class Doctor {
         return HostPort.parse(report.address(), ServerSettings.DEFAULT_PORT).host();
     }
 
-    private void checkRouting(NodeStore node, IdentityStore.Identity identity, String startCommand) {
+    private void checkRouting(LocalNodeStore node, IdentityStore.Identity identity, String startCommand) {
         try {
             Netmap netmap = LocalNodeStatus.netmap(node, identity);
             add(NodeHealthChecks.checkRouting(

@@ -1,6 +1,6 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -17,17 +17,19 @@ import org.jspecify.annotations.Nullable;
  * is a manager.
  */
 record LocalNodeInfo(
-        Path dataDir, @Nullable NodeStore node, @Nullable ServerSettings settings) {
+        Path dataDir,
+        @Nullable LocalNodeStore node,
+        @Nullable ServerSettings settings) {
 
     static LocalNodeInfo load(Path dataDir) throws IOException {
         if (Files.isDirectory(dataDir) && !Files.isExecutable(dataDir)) {
             throw new IOException("permission denied for " + dataDir + "; run as root or as its owner");
         }
         if (Files.exists(dataDir.resolve("settings.json"))) {
-            NodeStore node = new NodeStore(DataDirectory.nodeDirectory(dataDir));
+            LocalNodeStore node = new LocalNodeStore(DataDirectory.nodeDirectory(dataDir));
             return new LocalNodeInfo(dataDir, node, ManagerServer.settings(dataDir));
         }
-        NodeStore store = new NodeStore(dataDir);
+        LocalNodeStore store = new LocalNodeStore(dataDir);
         return new LocalNodeInfo(dataDir, store.hasJoined() ? store : null, null);
     }
 

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.wireguard.PrivateKey;
@@ -214,7 +214,7 @@ class SecretLeakTest {
     private void enablePresharedKeys(ManagerServer server) throws Exception {
         String admin = adminCredential();
         send(server, "PUT", "/v1/mesh/preshared-keys", admin, "{\"on\":true}");
-        NodeStore peer = new NodeStore(cluster.dataDirectory(marker));
+        LocalNodeStore peer = new LocalNodeStore(cluster.dataDirectory(marker));
         PublicKey managerKey = server.self().keys().main();
         var pair = new PresharedKeyRequest.PeerPair(
                 1, peer.publicKeys().main(), server.self().id(), managerKey);

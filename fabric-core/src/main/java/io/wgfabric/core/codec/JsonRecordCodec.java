@@ -13,7 +13,7 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.api.policy.PolicySelector;
 import java.io.ByteArrayOutputStream;
 import java.util.Base64;
@@ -75,7 +75,7 @@ public final class JsonRecordCodec {
             new StringFormat<>(OperatorId.class, OperatorId::parse),
             new StringFormat<>(RequestId.class, RequestId::parse),
             new StringFormat<>(NodeName.class, NodeName::parse),
-            new StringFormat<>(TunnelReport.class, TunnelReport::parse),
+            new StringFormat<>(TunnelStatus.class, TunnelStatus::parse),
             new StringFormat<>(PolicySelector.class, PolicySelector::parse),
             new StringFormat<>(AuditLogCursor.class, AuditLogCursor::parse),
             new StringFormat<>(PortRange.class, PortRange::parse),

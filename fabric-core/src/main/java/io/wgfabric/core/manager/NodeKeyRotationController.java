@@ -1,8 +1,8 @@
 package io.wgfabric.core.manager;
 
-import static io.wgfabric.core.manager.LeaderController.DRAIN_DELAY;
-import static io.wgfabric.core.manager.LeaderController.PHASE_TIMEOUT;
-import static io.wgfabric.core.manager.LeaderController.SKIP_SILENT_AFTER;
+import static io.wgfabric.core.manager.LeaderControlLoop.DRAIN_DELAY;
+import static io.wgfabric.core.manager.LeaderControlLoop.PHASE_TIMEOUT;
+import static io.wgfabric.core.manager.LeaderControlLoop.SKIP_SILENT_AFTER;
 
 import io.wgfabric.api.Command.RotateNodeKey;
 import io.wgfabric.api.CommandOutcome;

@@ -36,7 +36,7 @@ public final class RouteFailoverPlanner {
     /**
      * How long a hub may send no heartbeat before its spokes switch to other hubs. Its interface may keep forwarding
      * but learns no new keys, so joining or rotating nodes would be unreachable. This is longer than a restart, which
-     * drops no packets, and shorter than {@link LeaderController#SKIP_SILENT_AFTER}.
+     * drops no packets, and shorter than {@link LeaderControlLoop#SKIP_SILENT_AFTER}.
      */
     static final Duration BYPASS_AFTER = Duration.ofSeconds(40);
 

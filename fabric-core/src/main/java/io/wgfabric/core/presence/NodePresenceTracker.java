@@ -1,7 +1,7 @@
 package io.wgfabric.core.presence;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.wire.AgentlessDeviceStatus;
@@ -79,7 +79,7 @@ public final class NodePresenceTracker {
      * A message between managers with the status of one node's tunnels.
      * It is separate from the heartbeat message, whose format older managers must still be able to parse.
      */
-    record TunnelReportGossip(NodeId node, long ageMillis, List<TunnelReport> pairs) {
+    record TunnelReportGossip(NodeId node, long ageMillis, List<TunnelStatus> pairs) {
         TunnelReportGossip {
             Objects.requireNonNull(node);
             if (pairs.size() > Heartbeat.MAX_PAIRS) {
@@ -97,7 +97,7 @@ public final class NodePresenceTracker {
     }
 
     /** Tunnel status reports and their arrival time by this manager's clock. */
-    private record TimedTunnelReports(Instant at, List<TunnelReport> pairs) {}
+    private record TimedTunnelReports(Instant at, List<TunnelStatus> pairs) {}
 
     /**
      * The latest heartbeat from a node. Its times are on this manager's clock.
@@ -183,7 +183,7 @@ public final class NodePresenceTracker {
         Instant now = clock.instant();
         LastHeartbeat merged = merge(node, new LastHeartbeat(now, now, null, from, heartbeat.withoutPairs()));
         pendingGossip.put(node, merged);
-        List<TunnelReport> reports = heartbeat.pairs();
+        List<TunnelStatus> reports = heartbeat.pairs();
         if (reports != null && !reports.isEmpty()) {
             pairs.record(node, now, reports, this::isKnown);
             pendingPairGossip.put(node, new TimedTunnelReports(now, reports));
@@ -207,7 +207,7 @@ public final class NodePresenceTracker {
     }
 
     /** Returns the reported status of each of a node's tunnels. Sorted by peer ID; handshake ages are as of now. */
-    public List<TunnelReport> pairs(NodeId node) {
+    public List<TunnelStatus> pairs(NodeId node) {
         return pairs.reportsOf(node, clock.instant());
     }
 

@@ -1,7 +1,7 @@
 package io.wgfabric.core.presence;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
@@ -75,7 +75,7 @@ final class TunnelStatusTable {
     }
 
     /** Stores a node's tunnel reports. Unknown peers are ignored, so that a sender cannot fill the table. */
-    synchronized void record(NodeId node, Instant at, List<TunnelReport> reports, Predicate<NodeId> isKnown) {
+    synchronized void record(NodeId node, Instant at, List<TunnelStatus> reports, Predicate<NodeId> isKnown) {
         int index = indexOf(node);
         if (index == NONE) {
             return;
@@ -83,7 +83,7 @@ final class TunnelStatusTable {
         Row row = rows.get(index);
         int now = seconds(at);
         row.lastReportAt = Math.max(row.lastReportAt, now);
-        for (TunnelReport report : reports) {
+        for (TunnelStatus report : reports) {
             NodeId via = report.via();
             boolean valid = isKnown.test(report.other()) && (via == null || isKnown.test(via));
             int other = valid ? indexOf(report.other()) : NONE;
@@ -102,7 +102,7 @@ final class TunnelStatusTable {
     }
 
     /** Returns a node's tunnel status reports, sorted by peer ID. Handshake ages are relative to {@code at}. */
-    synchronized List<TunnelReport> reportsOf(NodeId node, Instant at) {
+    synchronized List<TunnelStatus> reportsOf(NodeId node, Instant at) {
         Integer index = indexes.get(node);
         if (index == null) {
             return List.of();
@@ -110,7 +110,7 @@ final class TunnelStatusTable {
         Row row = rows.get(index);
         long cutoff = row.staleBefore();
         long now = seconds(at);
-        List<TunnelReport> reports = new ArrayList<>();
+        List<TunnelStatus> reports = new ArrayList<>();
         for (int other = 0; other < row.reportedAt.length; other++) {
             NodeId peer = row.reportedAt[other] != NONE && row.reportedAt[other] >= cutoff ? nodes.get(other) : null;
             if (peer == null) {
@@ -118,9 +118,9 @@ final class TunnelStatusTable {
             }
             NodeId via = row.via[other] == NONE ? null : nodes.get(row.via[other]);
             Long ageSeconds = row.handshake[other] == NONE ? null : Math.max(0, now - row.handshake[other]);
-            reports.add(via != null ? TunnelReport.relayed(peer, via) : TunnelReport.direct(peer, ageSeconds));
+            reports.add(via != null ? TunnelStatus.relayed(peer, via) : TunnelStatus.direct(peer, ageSeconds));
         }
-        reports.sort(Comparator.comparing(TunnelReport::other));
+        reports.sort(Comparator.comparing(TunnelStatus::other));
         return reports;
     }
 

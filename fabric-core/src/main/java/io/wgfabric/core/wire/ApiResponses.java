@@ -7,7 +7,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.DnsSettings;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.api.policy.AccessPolicy;
 import java.time.Instant;
 import java.util.List;
@@ -59,7 +59,7 @@ public final class ApiResponses {
             @Nullable Long handshakeSeconds) {}
 
     /** One node's status reports on all of its tunnels, in compact form. */
-    public record NodeTunnelReports(NodeId node, List<TunnelReport> pairs) {}
+    public record NodeTunnelReports(NodeId node, List<TunnelStatus> pairs) {}
 
     /**
      * The response to {@code GET /v1/policy}.

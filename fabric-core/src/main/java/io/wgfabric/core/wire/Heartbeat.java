@@ -6,7 +6,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -43,7 +43,7 @@ public record Heartbeat(
         @Nullable Bytes digest,
         @Nullable Long refused,
         @Nullable List<NodeId> awaits,
-        @Nullable List<TunnelReport> pairs,
+        @Nullable List<TunnelStatus> pairs,
         @Nullable String open,
         @Nullable ForwardingReport carrying) {
     /**
@@ -173,7 +173,7 @@ public record Heartbeat(
             @Nullable Bytes digest,
             @Nullable Long refused,
             @Nullable List<NodeId> awaits,
-            @Nullable List<TunnelReport> pairs) {
+            @Nullable List<TunnelStatus> pairs) {
         this(
                 epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,
                 null, null);

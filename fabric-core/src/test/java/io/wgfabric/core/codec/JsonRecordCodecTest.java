@@ -13,7 +13,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.state.GoldenSnapshotFixtures;
 import io.wgfabric.core.wire.CertificateRequest;
@@ -71,7 +71,7 @@ class JsonRecordCodecTest {
                 GoldenFileFixtures.bytes(32, 4),
                 0L,
                 List.of(GoldenFileFixtures.NODE),
-                List.of(new TunnelReport(GoldenFileFixtures.NODE, 12L, null))));
+                List.of(new TunnelStatus(GoldenFileFixtures.NODE, 12L, null))));
         values.add(new HeartbeatResponse(Endpoint.parse("[2001:db8::1]:51820"), null, true));
         values.add(new HeartbeatResponse(null, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null));
         values.add(new CertificateRequest(GoldenFileFixtures.bytes(5, 5)));

@@ -21,7 +21,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.backup.BackupException;
@@ -284,7 +284,7 @@ final class FuzzTargets {
                 Bytes.of(new byte[32]),
                 1L,
                 List.of(NodeId.of(3)),
-                List.of(TunnelReport.direct(NodeId.of(3), 12L), TunnelReport.relayed(NodeId.of(4), NodeId.of(3))));
+                List.of(TunnelStatus.direct(NodeId.of(3), 12L), TunnelStatus.relayed(NodeId.of(4), NodeId.of(3))));
         Netmap netmap = netmapOf(state);
         List<byte[]> wire = new ArrayList<>();
         NetmapDelta delta =
@@ -445,7 +445,7 @@ final class FuzzTargets {
                 TokenId::parse,
                 RequestId::parse,
                 NodeName::parse,
-                TunnelReport::parse,
+                TunnelStatus::parse,
                 Role::parse);
         for (Function<String, Object> parser : parsers) {
             try {

@@ -59,7 +59,7 @@ class NodeExpiryAndRotationTest {
     private final FabricStateReplica fabric = FabricStateReplica.open(new InMemoryReplicatedLog(), clock);
 
     private final NodePresenceTracker presence = new NodePresenceTracker(clock);
-    private final LeaderController controller = new LeaderController(fabric, log(), presence, clock);
+    private final LeaderControlLoop controller = new LeaderControlLoop(fabric, log(), presence, clock);
     private int requests;
 
     /** Returns a stub Raft log that reports only whether this manager is the leader. */
@@ -226,7 +226,7 @@ class NodeExpiryAndRotationTest {
             submissions.add(new CompletableFuture<>());
             return submissions.get(submissions.size() - 1);
         });
-        LeaderController slowController = new LeaderController(slowFabric, log(), presence, clock);
+        LeaderControlLoop slowController = new LeaderControlLoop(slowFabric, log(), presence, clock);
         slowController.tick();
         submit(new InternalCommand.RecordRefusal("test", CommandRejection.Reason.INVALID, 1));
         slowController.tick();
@@ -285,7 +285,7 @@ class NodeExpiryAndRotationTest {
                 new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, TestStateMachine.key(9)));
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
         Duration elapsed = Duration.ZERO;
-        while (elapsed.compareTo(LeaderController.SKIP_SILENT_AFTER.minusSeconds(1)) < 0) {
+        while (elapsed.compareTo(LeaderControlLoop.SKIP_SILENT_AFTER.minusSeconds(1)) < 0) {
             reportConverged(List.of(silent), NODE, online);
             advance(Duration.ofSeconds(1));
             elapsed = elapsed.plusSeconds(1);

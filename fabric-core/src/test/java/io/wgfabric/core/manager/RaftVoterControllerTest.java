@@ -38,8 +38,8 @@ class RaftVoterControllerTest {
     private final List<String> changes = new ArrayList<>();
     private final Set<String> voters = new TreeSet<>(Set.of(M1, M2, M3));
     private final Set<String> connected = new TreeSet<>(voters);
-    private final LeaderController controller =
-            new LeaderController(fabric, log(), new NodePresenceTracker(CLOCK), CLOCK);
+    private final LeaderControlLoop controller =
+            new LeaderControlLoop(fabric, log(), new NodePresenceTracker(CLOCK), CLOCK);
     private int requests;
 
     /** Returns a stub Raft log that acts as the leader and records which voters are added or removed. */

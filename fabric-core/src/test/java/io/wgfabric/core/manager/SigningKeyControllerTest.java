@@ -36,8 +36,8 @@ class SigningKeyControllerTest {
     @AutoClose
     private final FabricStateReplica fabric = FabricStateReplica.open(log, clock);
 
-    private final LeaderController controller =
-            new LeaderController(fabric, log, new NodePresenceTracker(clock), clock);
+    private final LeaderControlLoop controller =
+            new LeaderControlLoop(fabric, log, new NodePresenceTracker(clock), clock);
     private int requests;
 
     private void submit(Command command) {

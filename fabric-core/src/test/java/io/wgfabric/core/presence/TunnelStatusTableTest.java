@@ -1,13 +1,13 @@
 package io.wgfabric.core.presence;
 
-import static io.wgfabric.api.node.TunnelReport.direct;
-import static io.wgfabric.api.node.TunnelReport.relayed;
+import static io.wgfabric.api.node.TunnelStatus.direct;
+import static io.wgfabric.api.node.TunnelStatus.relayed;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Instant;
@@ -24,12 +24,12 @@ class TunnelStatusTableTest {
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final TunnelStatusTable table = new TunnelStatusTable(now);
 
-    private static Heartbeat heartbeat(TunnelReport... pairs) {
+    private static Heartbeat heartbeat(TunnelStatus... pairs) {
         return new Heartbeat(
                 1, new Revision(1), new Revision(1), "1", "test", 0, null, null, null, null, null, List.of(pairs));
     }
 
-    private void report(NodeId node, TunnelReport... reports) {
+    private void report(NodeId node, TunnelStatus... reports) {
         table.record(node, now, List.of(reports), id -> true);
     }
 
@@ -69,7 +69,7 @@ class TunnelStatusTableTest {
 
     @Test
     void ignoresReportsAboutUnknownNodes() {
-        List<TunnelReport> reports = List.of(direct(TWO, 1L), relayed(HUB, TWO), direct(HUB, 2L));
+        List<TunnelStatus> reports = List.of(direct(TWO, 1L), relayed(HUB, TWO), direct(HUB, 2L));
         table.record(ONE, now, reports, HUB::equals);
 
         assertEquals(List.of(direct(HUB, 2L)), table.reportsOf(ONE, now));
@@ -126,9 +126,9 @@ class TunnelStatusTableTest {
     @Test
     void gossipForThousandNodesFitsDatagramLimit() {
         NodePresenceTracker sender = new NodePresenceTracker(() -> now);
-        TunnelReport[] maxReports = LongStream.range(0, Heartbeat.MAX_PAIRS)
+        TunnelStatus[] maxReports = LongStream.range(0, Heartbeat.MAX_PAIRS)
                 .mapToObj(number -> relayed(NodeId.of(number), NodeId.of(1_000)))
-                .toArray(TunnelReport[]::new);
+                .toArray(TunnelStatus[]::new);
         LongStream.range(1_000, 2_000)
                 .forEach(number -> sender.recordHeartbeat(NodeId.of(number), heartbeat(maxReports)));
         List<byte[]> sent = new ArrayList<>();

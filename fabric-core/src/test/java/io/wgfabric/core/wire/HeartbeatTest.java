@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.codec.Json;
 import java.util.Collections;
 import java.util.List;
@@ -62,16 +62,16 @@ class HeartbeatTest {
         assertThrows(IllegalArgumentException.class, () -> awaiting(7, tooMany));
     }
 
-    private static Heartbeat withPairs(List<TunnelReport> pairs) {
+    private static Heartbeat withPairs(List<TunnelStatus> pairs) {
         return new Heartbeat(1, new Revision(1), new Revision(1), "1", "test", 0, null, null, null, null, null, pairs);
     }
 
     @Test
     void limitsAndSerializesPairReports() {
-        TunnelReport pair = TunnelReport.direct(NodeId.of(2), 12L);
+        TunnelStatus pair = TunnelStatus.direct(NodeId.of(2), 12L);
         assertThrows(
                 IllegalArgumentException.class, () -> withPairs(Collections.nCopies(Heartbeat.MAX_PAIRS + 1, pair)));
-        Heartbeat heartbeat = withPairs(List.of(pair, TunnelReport.relayed(NodeId.of(3), NodeId.of(4))));
+        Heartbeat heartbeat = withPairs(List.of(pair, TunnelStatus.relayed(NodeId.of(3), NodeId.of(4))));
         String text = Json.mapper().writeValueAsString(heartbeat);
         assertTrue(text.endsWith(",\"pairs\":[\"n-0000000000002 12\",\"n-0000000000003 via n-0000000000004\"]}"), text);
         assertEquals(heartbeat, Json.mapper().readValue(text, Heartbeat.class));
@@ -82,7 +82,7 @@ class HeartbeatTest {
         String json = "{\"epoch\":1,\"applied\":0,\"settled\":0,\"version\":\"1\",\"backend\":\"test\",\"peers\":0}";
         Heartbeat old = Json.mapper().readValue(json, Heartbeat.class);
         assertNull(old.pairs());
-        assertNull(withPairs(List.of(TunnelReport.direct(NodeId.of(2), null)))
+        assertNull(withPairs(List.of(TunnelStatus.direct(NodeId.of(2), null)))
                 .withoutPairs()
                 .pairs());
     }

@@ -11,10 +11,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
+import io.wgfabric.jgroups.CommandRecordingReplica;
 import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.jgroups.LoopbackRaftClusterConfig;
 import io.wgfabric.jgroups.RaftMemberProcess;
-import io.wgfabric.jgroups.RecordingReplica;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ class RaftNodeFailureScenariosTest {
 
     private final LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("live");
 
-    private JGroupsLog startMember(String id, Path directory, RecordingReplica replica) {
+    private JGroupsLog startMember(String id, Path directory, CommandRecordingReplica replica) {
         JGroupsLog log = members.newLog(id, directory);
         log.start(replica);
         return log;
@@ -55,11 +55,11 @@ class RaftNodeFailureScenariosTest {
     @Test
     @Tag("host")
     void s18_leaderWithFullDiskHaltsAndRecoversConsistently(@TempDir Path directory) throws Exception {
-        RecordingReplica replicaOfB = new RecordingReplica();
+        CommandRecordingReplica replicaOfB = new CommandRecordingReplica();
         try (DiskFullTestMount disk = DiskFullTestMount.mount(directory.resolve("a"));
                 JGroupsLog b = startMember("b", directory, replicaOfB);
-                JGroupsLog c = startMember("c", directory, new RecordingReplica())) {
-            RecordingReplica replicaOfA = new RecordingReplica();
+                JGroupsLog c = startMember("c", directory, new CommandRecordingReplica())) {
+            CommandRecordingReplica replicaOfA = new CommandRecordingReplica();
             try (JGroupsLog a = startMember("a", directory, replicaOfA)) {
                 awaitLeader(b, "a");
                 awaitLeader(c, "a");
@@ -77,7 +77,7 @@ class RaftNodeFailureScenariosTest {
                 get(b.append("two".getBytes(UTF_8), TIMEOUT));
             }
             disk.free();
-            RecordingReplica restartedReplica = new RecordingReplica();
+            CommandRecordingReplica restartedReplica = new CommandRecordingReplica();
             try (JGroupsLog a = startMember("a", directory, restartedReplica)) {
                 get(a.barrier(TIMEOUT));
                 get(b.barrier(TIMEOUT));
@@ -88,8 +88,8 @@ class RaftNodeFailureScenariosTest {
 
     @Test
     void s20_forwardedCommandsCompleteAtMostOnceAfterLeaderCrash(@TempDir Path directory) throws Exception {
-        RecordingReplica replicaOfB = new RecordingReplica();
-        RecordingReplica replicaOfC = new RecordingReplica();
+        CommandRecordingReplica replicaOfB = new CommandRecordingReplica();
+        CommandRecordingReplica replicaOfC = new CommandRecordingReplica();
         try (RaftMemberProcess a = members.startProcess("a", directory);
                 JGroupsLog b = startMember("b", directory, replicaOfB);
                 JGroupsLog c = startMember("c", directory, replicaOfC)) {

@@ -14,7 +14,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.presence.NetmapDriftDetector;
+import io.wgfabric.core.presence.OutdatedNetmapDetector;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.time.Duration;
 import java.time.Instant;
@@ -81,7 +81,7 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.refusals().pendingCount());
         counter(
                 "fabric.netmap.drifts",
-                "Number of times a node fell more than " + NetmapDriftDetector.GRACE_PERIOD.toSeconds()
+                "Number of times a node fell more than " + OutdatedNetmapDetector.GRACE_PERIOD.toSeconds()
                         + " seconds behind the cluster's network configuration",
                 c -> c.drift().count());
         counter(

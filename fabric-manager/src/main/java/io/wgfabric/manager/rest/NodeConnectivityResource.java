@@ -3,7 +3,7 @@ package io.wgfabric.manager.rest;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.wire.ApiResponses.NodeTunnelReports;
 import io.wgfabric.core.wire.ApiResponses.PairInfo;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
@@ -29,7 +29,7 @@ final class NodeConnectivityResource {
         String idOrName = exchange.pathParam("id");
         support.respondToRead(exchange, support.readForCaller(exchange), read -> {
             FabricStateView view = read.view();
-            Stream<TunnelReport> reports = activePairs(view, NodeResource.find(view, idOrName)).stream();
+            Stream<TunnelStatus> reports = activePairs(view, NodeResource.find(view, idOrName)).stream();
             return exchange.page(read, reports, report -> report.other().text(), report -> row(view, report));
         });
     }
@@ -43,7 +43,7 @@ final class NodeConnectivityResource {
         });
     }
 
-    private List<TunnelReport> activePairs(FabricStateView view, Node node) {
+    private List<TunnelStatus> activePairs(FabricStateView view, Node node) {
         return node.isActive()
                 ? context.presence().pairs(node.id()).stream()
                         .filter(report ->
@@ -52,7 +52,7 @@ final class NodeConnectivityResource {
                 : List.of();
     }
 
-    private static PairInfo row(FabricStateView view, TunnelReport report) {
+    private static PairInfo row(FabricStateView view, TunnelStatus report) {
         NodeId via = report.via();
         return new PairInfo(
                 report.other(),

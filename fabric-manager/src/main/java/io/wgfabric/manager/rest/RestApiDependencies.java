@@ -13,8 +13,8 @@ import io.wgfabric.core.manager.PresharedKeyIssuer;
 import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
-import io.wgfabric.core.presence.NetmapDriftDetector;
 import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.InstantSource;
@@ -33,7 +33,7 @@ public record RestApiDependencies(
         RejectedRequestAuditor refusals,
         NodePresenceTracker presence,
         ObservedPeerEndpoints observedEndpoints,
-        NetmapDriftDetector drift,
+        OutdatedNetmapDetector drift,
         NodeId self,
         InstantSource clock) {
 

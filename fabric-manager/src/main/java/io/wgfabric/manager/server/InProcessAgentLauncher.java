@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.ClusterLeaveClient;
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.api.common.NodeId;
@@ -33,19 +33,19 @@ public final class InProcessAgentLauncher implements AgentLauncher {
 
     @Override
     public RunningAgent start(IdentityStore node, ServerSettings settings) throws IOException {
-        return new AgentHandle(
-                Agent.start(new NodeStore(node), List.of(settings.localAddress().toString())));
+        return new AgentHandle(Agent.start(
+                new LocalNodeStore(node), List.of(settings.localAddress().toString())));
     }
 
     /** Deletes the interfaces and reverts the host configuration that the agent created. */
     static void tearDown(IdentityStore node) throws IOException {
-        ClusterLeaveClient.tearDown(new NodeStore(node));
+        ClusterLeaveClient.tearDown(new LocalNodeStore(node));
     }
 
     /** Loads and verifies the netmap stored in the manager's data directory. */
     static Netmap loadNetmap(DataDirectory directory, InstantSource clock) throws IOException {
         IdentityStore node = directory.identityStore();
-        SignedNetmap stored = new NodeStore(node)
+        SignedNetmap stored = new LocalNodeStore(node)
                 .netmapFile()
                 .read()
                 .orElseThrow(() -> new IOException("no netmap found in " + directory.root()));

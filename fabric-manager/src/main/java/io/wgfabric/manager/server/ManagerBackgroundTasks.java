@@ -10,7 +10,7 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.manager.LeaderController;
+import io.wgfabric.core.manager.LeaderControlLoop;
 import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.FabricStateReplica;
@@ -158,12 +158,12 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     }
 
     /**
-     * Runs the manager's periodic tasks in a loop. Each iteration runs {@link LeaderController} and forwards node
+     * Runs the manager's periodic tasks in a loop. Each iteration runs {@link LeaderControlLoop} and forwards node
      * heartbeats to the other managers. The loop slows down when no work is pending.
      */
     private void runControlLoop() {
         FabricStateReplica fabric = context.fabric();
-        LeaderController controller = new LeaderController(fabric, fabric.log(), context.presence(), fabric::time);
+        LeaderControlLoop controller = new LeaderControlLoop(fabric, fabric.log(), context.presence(), fabric::time);
         Fabric.Subscription subscription = fabric.watch(view -> changes.release());
         long lastChangeNanos = System.nanoTime();
         try (subscription) {
@@ -173,8 +173,8 @@ final class ManagerBackgroundTasks implements AutoCloseable {
                     lastChangeNanos = System.nanoTime();
                 }
                 if (System.nanoTime() - lastChangeNanos < ACTIVE_PERIOD.toNanos()
-                        || LeaderController.needsFastHeartbeats(fabric.view())) {
-                    Thread.sleep(LeaderController.TICK_INTERVAL.toMillis());
+                        || LeaderControlLoop.needsFastHeartbeats(fabric.view())) {
+                    Thread.sleep(LeaderControlLoop.TICK_INTERVAL.toMillis());
                 } else if (changes.tryAcquire(IDLE_TICK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
                     lastChangeNanos = System.nanoTime();
                 }

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.JoinClient;
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
@@ -92,7 +92,7 @@ final class ManagerLauncher {
             keyFile = SealingKeyFile.openForJoin(keyPath, environment.passphrase());
             directory.markKeyFileCreated(keyPath);
             advertised = baseAddresses.withKey(keyFile.managerKey().publicKey());
-            NodeStore node = new NodeStore(directory.identityStore());
+            LocalNodeStore node = new LocalNodeStore(directory.identityStore());
             JoinResponse response =
                     JoinClient.join(node, joinOptions(settings, token, managers, advertised), environment.progress());
             Bytes sealingKey = response.sealingKey();
@@ -133,7 +133,7 @@ final class ManagerLauncher {
             ServerSettings settings,
             AdvertisedAddresses advertised)
             throws IOException {
-        NodeStore node = new NodeStore(directory.identityStore());
+        LocalNodeStore node = new LocalNodeStore(directory.identityStore());
         NodePublicKeys keys = node.createKeys();
         Netmap netmap = manager.register(fabric, actor, keys, settings, advertised);
         node.completeJoin(

@@ -17,8 +17,8 @@ import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.MonotonicClock;
-import io.wgfabric.core.presence.NetmapDriftDetector;
 import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.rest.ObservedPeerEndpoints;
@@ -181,7 +181,7 @@ public final class ManagerServer implements AutoCloseable {
                 refusals,
                 presence,
                 new ObservedPeerEndpoints(),
-                new NetmapDriftDetector(),
+                new OutdatedNetmapDetector(),
                 node.identity().node(),
                 fabric.clock());
         ManagerServer server = new ManagerServer(context, settings, node);

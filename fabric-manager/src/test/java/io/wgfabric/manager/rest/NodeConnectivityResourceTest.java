@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
         sendHeartbeat(right, List.of());
     }
 
-    private void sendHeartbeat(TestManager.JoinedNode node, List<TunnelReport> pairs) throws Exception {
+    private void sendHeartbeat(TestManager.JoinedNode node, List<TunnelStatus> pairs) throws Exception {
         Heartbeat heartbeat =
                 new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, pairs);
         assertStatus(200, manager.clientFor(node).send("POST", "/v1/heartbeat", heartbeat));
@@ -51,7 +51,7 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
         sendHeartbeat(third, List.of());
         manager.clock.freeze();
         sendHeartbeat(
-                left, List.of(TunnelReport.direct(right.id(), 12L), TunnelReport.relayed(third.id(), right.id())));
+                left, List.of(TunnelStatus.direct(right.id(), 12L), TunnelStatus.relayed(third.id(), right.id())));
         manager.clock.advance(Duration.ofSeconds(3));
 
         JsonNode items = get("/v1/nodes/left/pairs").path("items");
@@ -71,7 +71,7 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
 
     @Test
     void omitsPairsWithInactiveNodes() throws Exception {
-        sendHeartbeat(left, List.of(TunnelReport.direct(right.id(), 1L)));
+        sendHeartbeat(left, List.of(TunnelStatus.direct(right.id(), 1L)));
         assertEquals(1, get("/v1/nodes/left/pairs").path("items").size());
 
         TestResponse quarantined =

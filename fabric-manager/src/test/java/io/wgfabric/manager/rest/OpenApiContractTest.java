@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.manager.rest.openapi.OpenApiGenerator;
 import java.util.ArrayList;
@@ -73,12 +73,12 @@ class OpenApiContractTest extends ManagerTestBase {
 
     @Test
     void pagesAddUpToFullList() throws Exception {
-        List<TunnelReport> pairs = new ArrayList<>();
+        List<TunnelStatus> pairs = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             NodeId node = ApiAuthorizationFixture.newNode(manager);
             Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
             manager.context.presence().recordHeartbeat(node, heartbeat);
-            pairs.add(TunnelReport.direct(node, null)); // null: the handshake age would change between responses
+            pairs.add(TunnelStatus.direct(node, null)); // null: the handshake age would change between responses
             manager.issueToken(Role.PEER, 1);
         }
         Heartbeat withPairs =

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.Agent;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
@@ -65,8 +65,8 @@ class AgentApprovalAndQuarantineTest extends ClusterTestBase {
         }
     }
 
-    private NodeStore store(String name) {
-        return new NodeStore(root.resolve(name));
+    private LocalNodeStore store(String name) {
+        return new LocalNodeStore(root.resolve(name));
     }
 
     private JoinResponse join(String name, Map<String, Object> tokenRequest) throws Exception {

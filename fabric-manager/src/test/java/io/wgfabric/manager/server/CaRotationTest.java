@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.CertificateRenewer;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Bytes;
@@ -72,7 +72,7 @@ class CaRotationTest extends ClusterTestBase {
     }
 
     private static void awaitRotated(ManagerServer server, Path dataDirectory, int oldestGeneration) {
-        NodeStore node = new NodeStore(DataDirectory.nodeDirectory(dataDirectory));
+        LocalNodeStore node = new LocalNodeStore(DataDirectory.nodeDirectory(dataDirectory));
         await().atMost(TIMEOUT).until(() -> {
             TrustBundle trustBundle = node.identityStore().trustBundle();
             return keys(server).used() == 2
@@ -103,7 +103,7 @@ class CaRotationTest extends ClusterTestBase {
     /** Renews a peer's certificate as the agent would. Returns once the certificate comes from the new CA. */
     private static void renewCertificate(TestPeer peer) throws IOException {
         peer.syncNetmap();
-        NodeStore store = peer.store();
+        LocalNodeStore store = peer.store();
         ControlPlaneClient client = NodeClientFactory.of(store);
         CertificateRenewer renewal = new CertificateRenewer(store, client, InstantSource.system());
         await().atMost(TIMEOUT).until(() -> {

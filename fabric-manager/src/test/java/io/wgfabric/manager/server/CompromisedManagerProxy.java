@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
@@ -55,7 +55,7 @@ final class CompromisedManagerProxy implements AutoCloseable {
     private volatile HttpClient upstreamClient;
     private volatile StreamInterceptor interceptor = StreamInterceptor.NONE;
 
-    CompromisedManagerProxy(NodeStore manager, int port, int upstreamPort) throws IOException {
+    CompromisedManagerProxy(LocalNodeStore manager, int port, int upstreamPort) throws IOException {
         this.upstreamPort = upstreamPort;
         upstreamClient = HttpClient.newBuilder().sslContext(tls(manager)).build();
         server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 50);
@@ -65,7 +65,7 @@ final class CompromisedManagerProxy implements AutoCloseable {
         server.start();
     }
 
-    private static SSLContext tls(NodeStore node) throws IOException {
+    private static SSLContext tls(LocalNodeStore node) throws IOException {
         ClusterTrustManager trust = new ClusterTrustManager(
                 node.identityStore()::trustedCas,
                 node.identity().cluster(),
@@ -79,7 +79,7 @@ final class CompromisedManagerProxy implements AutoCloseable {
                 trust);
     }
 
-    void impersonate(NodeStore node) throws IOException {
+    void impersonate(LocalNodeStore node) throws IOException {
         upstreamClient = HttpClient.newBuilder().sslContext(tls(node)).build();
     }
 

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.CertificateRenewer;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.Command;
@@ -63,7 +63,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
                 DataDirectory.nodeDirectory(root.resolve("m2")));
         List<X509Certificate> original =
                 directories.stream().map(CredentialLifecycleTest::certificate).toList();
-        NodeStore store = new NodeStore(directory);
+        LocalNodeStore store = new LocalNodeStore(directory);
         ControlPlaneClient client = NodeClientFactory.of(store);
         CertificateRenewer renewal = new CertificateRenewer(store, client, InstantSource.system());
 
@@ -99,7 +99,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
         TestPeer.join(directory, TestCluster.issueToken(manager, Role.PEER, 1));
         X509Certificate original = certificate(directory);
         manager.close();
-        NodeStore store = new NodeStore(directory);
+        LocalNodeStore store = new LocalNodeStore(directory);
         CertificateRenewer renewal = new CertificateRenewer(store, NodeClientFactory.of(store), InstantSource.system());
         await().atMost(TIMEOUT).until(() -> {
             assertFalse(renewal.renewIfDue(), "renewal should fail while no manager is running");
@@ -160,7 +160,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
         TestPeer peer = TestPeer.join(directory, TestCluster.issueToken(first, Role.PEER, 1));
         NodeId peerId = peer.id();
         await().atMost(TIMEOUT).until(() -> view(second).node(peerId).isPresent());
-        ControlPlaneClient client = NodeClientFactory.of(new NodeStore(directory), List.of(api(second)));
+        ControlPlaneClient client = NodeClientFactory.of(new LocalNodeStore(directory), List.of(api(second)));
         try (InputStream stream = client.openStream("/v1/watch")) {
             TestCluster.submit(first, new Command.RemoveNode(peer.id(), "test"));
             String received = new String(stream.readAllBytes(), StandardCharsets.UTF_8);

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
@@ -71,7 +71,7 @@ class NetmapTamperingTest {
 
     private ControlPlaneClient operator;
 
-    private NodeStore node;
+    private LocalNodeStore node;
 
     private Agent agent;
 
@@ -145,10 +145,10 @@ class NetmapTamperingTest {
                 "wgf0",
                 false);
         server = ManagerServer.init(root.resolve("m1"), settings, TestCluster.pools(), TestCluster.environment());
-        proxy = new CompromisedManagerProxy(new NodeStore(root.resolve("m1/node")), advertisedPort, upstreamPort);
+        proxy = new CompromisedManagerProxy(new LocalNodeStore(root.resolve("m1/node")), advertisedPort, upstreamPort);
         operator = ManagerApiClientFactory.forDataDirectory(root.resolve("m1"));
         operator.setManagers(List.of("127.0.0.1:" + upstreamPort));
-        node = new NodeStore(root.resolve("peer"));
+        node = new LocalNodeStore(root.resolve("peer"));
         TestCluster.joinAsPeer(node, "peer", TestCluster.issueToken(server, Role.PEER, 1));
         proxy.impersonate(node);
         agent = Agent.start(node, List.of(), backend);

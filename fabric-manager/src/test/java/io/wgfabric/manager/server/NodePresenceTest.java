@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.wire.Heartbeat;
@@ -44,7 +44,7 @@ class NodePresenceTest extends ClusterTestBase {
 
     /** Returns the peer's status as reported by one manager. */
     private JsonNode peerRow(String manager, ManagerServer server) throws IOException {
-        NodeStore store = new NodeStore(DataDirectory.nodeDirectory(cluster.dataDirectory(manager)));
+        LocalNodeStore store = new LocalNodeStore(DataDirectory.nodeDirectory(cluster.dataDirectory(manager)));
         ControlPlaneClient client = NodeClientFactory.of(store, List.of(api(server)));
         return client.call("GET", "/v1/nodes/" + peer.id(), null, JsonNode.class);
     }
@@ -60,7 +60,8 @@ class NodePresenceTest extends ClusterTestBase {
     }
 
     private void sendHeartbeat(ManagerServer server) throws IOException {
-        ControlPlaneClient client = NodeClientFactory.of(new NodeStore(root.resolve("peer")), List.of(api(server)));
+        ControlPlaneClient client =
+                NodeClientFactory.of(new LocalNodeStore(root.resolve("peer")), List.of(api(server)));
         Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
         client.call("POST", "/v1/heartbeat", heartbeat, Void.class);
     }

@@ -42,8 +42,8 @@ import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.netmap.NetmapVerifier;
-import io.wgfabric.core.presence.NetmapDriftDetector;
 import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.FeatureLevels;
@@ -120,7 +120,7 @@ final class TestManager implements AutoCloseable {
                 rejections,
                 presence,
                 new ObservedPeerEndpoints(),
-                new NetmapDriftDetector(),
+                new OutdatedNetmapDetector(),
                 self,
                 clock);
         KeyPair keyPair = KeyPairs.generateP256();

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.JoinClient;
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
@@ -160,7 +160,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /** Joins a cluster as a peer on loopback, without starting an agent. */
-    public static JoinResponse joinAsPeer(NodeStore store, String name, String token) throws IOException {
+    public static JoinResponse joinAsPeer(LocalNodeStore store, String name, String token) throws IOException {
         return JoinClient.join(
                 store,
                 new JoinClient.JoinOptions(

@@ -2,8 +2,8 @@ package io.wgfabric.manager.server;
 
 import static org.awaitility.Awaitility.await;
 
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.VerifiedNetmapStore;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A test peer without a WireGuard interface. It joins, fetches netmaps and verifies them as an agent would. */
 final class TestPeer {
-    private final NodeStore store;
+    private final LocalNodeStore store;
     private final VerifiedNetmapStore guard;
 
-    private TestPeer(NodeStore store) throws IOException {
+    private TestPeer(LocalNodeStore store) throws IOException {
         this.store = store;
         IdentityStore.Identity identity = store.identity();
         guard = new VerifiedNetmapStore(
@@ -44,7 +44,7 @@ final class TestPeer {
 
     /** Joins a cluster as a peer that is named after its data directory. */
     static TestPeer join(Path directory, String token) throws IOException {
-        NodeStore store = new NodeStore(directory);
+        LocalNodeStore store = new LocalNodeStore(directory);
         TestCluster.joinAsPeer(store, String.valueOf(directory.getFileName()), token);
         return new TestPeer(store);
     }
@@ -54,7 +54,7 @@ final class TestPeer {
         return new TestPeer(store);
     }
 
-    NodeStore store() {
+    LocalNodeStore store() {
         return store;
     }
 

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
@@ -79,7 +79,7 @@ class PromtoolTest extends ClusterTestBase {
     void agentMetricsPassLint() throws Exception {
         Path metricsFile = root.resolve("fabric.prom");
         String token = TestCluster.issueToken(cluster.init("m1"), Role.PEER, 1);
-        NodeStore store = new NodeStore(root.resolve("web-1"));
+        LocalNodeStore store = new LocalNodeStore(root.resolve("web-1"));
         TestCluster.joinAsPeer(store, "web-1", token);
         try (Agent agent = Agent.start(store, List.of(), new EmptyBackend())) {
             agent.exportMetrics(metricsFile);

@@ -90,8 +90,8 @@ public final class LeaderFailoverBenchmark {
                 FailoverSample sample = killLeader(kill, target.getKey(), target.getValue());
                 samples.add(sample);
                 BenchmarkRun.print(
-                        "leader kill %2d  system: %-6s  client connected to: %-8s  outage: %6.0f ms  "
-                                + "(normally %.0f ms between responses, load average %.1f)",
+                        "Trial %2d: killing the %-6s leader stalled a client of the %-8s for %6.0f ms"
+                                + " (normal pause %.0f ms, load average %.1f)",
                         kill,
                         sample.system(),
                         sample.connectedTo(),

@@ -27,7 +27,7 @@ final class IperfStream implements AutoCloseable {
     private static final Pattern INTERVAL_LINE =
             Pattern.compile("^\\[ *\\d+\\] +([\\d.]+)-([\\d.]+) +sec +([\\d.]+) ([KMG]?)Bytes .*");
 
-    /** The longest time span that an iperf3 interval line can cover. Lines with a longer span are summaries. */
+    /** The longest duration of one iperf3 measurement. Output lines that cover more time are summaries. */
     private static final double MAX_INTERVAL_SECONDS = 0.45;
 
     private final List<Process> processes = new ArrayList<>();

@@ -18,13 +18,13 @@ final class HtmlReportRenderer {
     /** The markup rendered so far, already escaped. */
     private final StringBuilder body = new StringBuilder();
 
-    private final ReportData report;
+    private final LoadTestResults report;
 
-    private HtmlReportRenderer(ReportData report) {
+    private HtmlReportRenderer(LoadTestResults report) {
         this.report = report;
     }
 
-    static String render(ReportData report) {
+    static String render(LoadTestResults report) {
         HtmlReportRenderer renderer = new HtmlReportRenderer(report);
         renderer.appendHeader();
         renderer.appendTimeline();

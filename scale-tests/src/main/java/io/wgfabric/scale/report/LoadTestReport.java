@@ -95,7 +95,7 @@ public final class LoadTestReport {
      * @throws IOException if the directory cannot be created or written
      */
     public Path write(Path directory) throws IOException {
-        ReportData snapshot = snapshot();
+        LoadTestResults snapshot = snapshot();
         Files.createDirectories(directory);
         for (Map.Entry<String, String> file : snapshot.fileNames().entrySet()) {
             Histogram histogram = Objects.requireNonNull(snapshot.series().get(file.getKey()));
@@ -113,9 +113,9 @@ public final class LoadTestReport {
         }
     }
 
-    private synchronized ReportData snapshot() {
+    private synchronized LoadTestResults snapshot() {
         Map<String, Histogram> histograms = new LinkedHashMap<>();
         series.forEach((name, latencies) -> histograms.put(name, latencies.histogram()));
-        return new ReportData(title, startTime, elapsed(), histograms, events, reachability, headlines, entries);
+        return new LoadTestResults(title, startTime, elapsed(), histograms, events, reachability, headlines, entries);
     }
 }

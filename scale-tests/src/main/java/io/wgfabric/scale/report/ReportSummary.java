@@ -53,7 +53,7 @@ record ReportSummary(
             @Nullable String text,
             String unit) {}
 
-    static ReportSummary of(ReportData report) {
+    static ReportSummary of(LoadTestResults report) {
         return new ReportSummary(
                 report.title(),
                 report.startTime(),
@@ -76,7 +76,7 @@ record ReportSummary(
                 entries(report));
     }
 
-    private static List<LatencySummary> latencies(ReportData report) {
+    private static List<LatencySummary> latencies(LoadTestResults report) {
         List<LatencySummary> latencies = new ArrayList<>();
         Map<String, String> files = report.fileNames();
         report.series().forEach((name, histogram) -> {
@@ -98,7 +98,7 @@ record ReportSummary(
         return histogram.getValueAtPercentile(percentile) / 1e3;
     }
 
-    private static List<MilestoneSummary> steps(ReportData report) {
+    private static List<MilestoneSummary> steps(LoadTestResults report) {
         List<MilestoneSummary> steps = new ArrayList<>();
         for (NodeTimelineEvent.EventType kind : TimelinePlot.milestoneTypes(report)) {
             List<NodeTimelineEvent> events = report.milestones(kind);
@@ -109,7 +109,7 @@ record ReportSummary(
         return steps;
     }
 
-    private static List<SummaryEntry> entries(ReportData report) {
+    private static List<SummaryEntry> entries(LoadTestResults report) {
         List<ReportEntry> entries = new ArrayList<>(report.headlines());
         entries.addAll(report.entries());
         return entries.stream()

@@ -24,12 +24,12 @@ final class TimelinePlot {
     /** The position of an event's label above the plot. Row -1 means that the label does not fit and is hidden. */
     private record MarkerLabel(NodeTimelineEvent marker, double x, int row, boolean leftOfMarker) {}
 
-    private final ReportData report;
+    private final LoadTestResults report;
     private final PlotAxis timeAxis;
     private final List<MarkerLabel> labels;
     private final PlotArea plotArea;
 
-    private TimelinePlot(ReportData report) {
+    private TimelinePlot(LoadTestResults report) {
         this.report = report;
         List<NodeTimelineEvent> events = report.events();
         timeAxis = PlotAxis.covering(
@@ -40,7 +40,7 @@ final class TimelinePlot {
         plotArea = new PlotArea(LEFT, top, RIGHT, top + PLOT_HEIGHT);
     }
 
-    static String render(ReportData report) {
+    static String render(LoadTestResults report) {
         return new TimelinePlot(report).draw();
     }
 
@@ -92,7 +92,7 @@ final class TimelinePlot {
     }
 
     /** Returns the event types to plot as curves. Omits types that never occurred. The order sets the colors. */
-    static List<NodeTimelineEvent.EventType> milestoneTypes(ReportData report) {
+    static List<NodeTimelineEvent.EventType> milestoneTypes(LoadTestResults report) {
         return Stream.of(NodeTimelineEvent.EventType.values())
                 .filter(type -> type.isMilestone() && !report.milestones(type).isEmpty())
                 .toList();

@@ -74,16 +74,16 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
     /**
      * Returns the third-party software to test. The default is all; {@code -Dneighbours=UFW,DOCKER} selects a subset.
      */
-    static Stream<OtherNetworkSoftware> selectedSoftware() {
+    static Stream<NetworkSoftwareFixture> selectedSoftware() {
         String selection = System.getProperty("neighbours");
         return selection == null
-                ? Stream.of(OtherNetworkSoftware.values())
-                : Stream.of(selection.split(",", -1)).map(OtherNetworkSoftware::valueOf);
+                ? Stream.of(NetworkSoftwareFixture.values())
+                : Stream.of(selection.split(",", -1)).map(NetworkSoftwareFixture::valueOf);
     }
 
     @ParameterizedTest
     @MethodSource("selectedSoftware")
-    void causesNoSilentOutageOrCleartextLeak(OtherNetworkSoftware software) {
+    void causesNoSilentOutageOrCleartextLeak(NetworkSoftwareFixture software) {
         software.programs()
                 .forEach(program ->
                         assertTrue(ExternalCommandRunner.isInstalled(program), program + " is not installed"));
@@ -94,7 +94,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
         FabricNode node = cluster.addPeer(host);
         Address printer = addHostBehind(node, "10.20." + index + ".5");
         advertiseAndApprove(node, Prefix.of(printer, 24));
-        Address secondAddress = software == OtherNetworkSoftware.IPV6_OFF ? node.v4() : node.v6();
+        Address secondAddress = software == NetworkSoftwareFixture.IPV6_OFF ? node.v4() : node.v6();
         assertTrue(
                 becomesReachable(node.v4(), secondAddress, printer),
                 "node and subnet must be reachable before the software starts");

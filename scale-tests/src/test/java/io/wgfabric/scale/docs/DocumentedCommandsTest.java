@@ -108,8 +108,8 @@ final class DocumentedCommandsTest {
 
     @Test
     void comparisonPageCommandCountsAreCorrect() throws IOException {
-        List<String> commands = MarkdownShellTranscript.read(ROOT.resolve("docs/COMPARISON.md")).entries().stream()
-                .map(MarkdownShellTranscript.Entry::command)
+        List<String> commands = MarkdownCommandParser.read(ROOT.resolve("docs/COMPARISON.md")).entries().stream()
+                .map(MarkdownCommandParser.Entry::command)
                 .toList();
 
         int firstPingIndex = commands.indexOf("ping -c 1 10.120.0.3");

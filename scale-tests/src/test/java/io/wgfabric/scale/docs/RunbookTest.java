@@ -2,7 +2,7 @@ package io.wgfabric.scale.docs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.scale.docs.MarkdownShellTranscript.Entry;
+import io.wgfabric.scale.docs.MarkdownCommandParser.Entry;
 import io.wgfabric.scale.docs.ShellTranscriptRunner.StepResult;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.TestClusterException;
@@ -58,7 +58,7 @@ final class RunbookTest {
     }
 
     private void runDocument(String name) throws IOException {
-        MarkdownShellTranscript document = MarkdownShellTranscript.read(Path.of("..", "docs", name));
+        MarkdownCommandParser document = MarkdownCommandParser.read(Path.of("..", "docs", name));
         assertEquals(List.of(), document.orphanedLines(), "code blocks that are not part of any command");
         List<String> failures = new ArrayList<>();
         try (ShellTranscriptRunner runner = new ShellTranscriptRunner(document.hosts())) {

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.docs;
 
 import io.wgfabric.api.net.Address;
-import io.wgfabric.scale.docs.MarkdownShellTranscript.Entry;
+import io.wgfabric.scale.docs.MarkdownCommandParser.Entry;
 import io.wgfabric.scale.docs.TestHostShell.CommandOutput;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;

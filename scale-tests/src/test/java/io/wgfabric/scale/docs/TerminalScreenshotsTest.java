@@ -2,7 +2,7 @@ package io.wgfabric.scale.docs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.scale.docs.MarkdownShellTranscript.Entry;
+import io.wgfabric.scale.docs.MarkdownCommandParser.Entry;
 import io.wgfabric.scale.docs.ShellTranscriptRunner.StepResult;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.scale.coexistence.OtherNetworkSoftware;
+import io.wgfabric.scale.coexistence.NetworkSoftwareFixture;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,7 +68,7 @@ final class KernelBackendTest {
         String launcher = Path.of("..", "fabric").toRealPath().toString();
         run(BUILD_TIMEOUT_SECONDS, launcher, "--version");
         Path coexistenceScripts = Path.of("target", "neighbours").toAbsolutePath();
-        OtherNetworkSoftware.writeScripts(coexistenceScripts);
+        NetworkSoftwareFixture.writeScripts(coexistenceScripts);
         String vm = Path.of("src", "kernel", "vm").toAbsolutePath().toString();
         String scenario = Path.of("src", "kernel", "scenario").toAbsolutePath().toString();
         Path output = run(TIMEOUT_SECONDS, vm, scenario, coexistenceScripts.toString(), launcher);

@@ -255,7 +255,7 @@ public final class DemoClusterScenarios {
      * machine.
      */
     private String expectJoinRejected(String description, JoinToken token, String reason) {
-        String name = "Expected the join with " + description + " to be rejected";
+        String name = "A join with " + description + " must be rejected";
         try {
             FabricNode joined = fabric.addPeer(token, List.of());
             return report.check(name, false, "Expected the join to be rejected, but " + joined + " joined the cluster");

@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.DesiredStateFactory.LocalContext;
+import io.wgfabric.agent.DesiredTunnelStateFactory.LocalContext;
 import io.wgfabric.agent.firewall.ForwardingConfigurator.Config;
 import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PeerPath;
@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-class DesiredStateFactoryTest {
+class DesiredTunnelStateFactoryTest {
     private static final PeerPath.Direct DIRECT = new PeerPath.Direct(null, true, 25);
 
     private final WireGuardKeys ownKeys = WireGuardKeys.generate();
@@ -101,7 +101,7 @@ class DesiredStateFactoryTest {
     }
 
     private static DesiredWireGuardState desired(WireGuardKeys keys, Member self, Member other) {
-        return DesiredStateFactory.of(netmap(self, other), self, keys);
+        return DesiredTunnelStateFactory.of(netmap(self, other), self, keys);
     }
 
     private DesiredPeer peer(@Nullable Phase ownPhase, @Nullable Phase peerPhase) {
@@ -112,9 +112,9 @@ class DesiredStateFactoryTest {
     void detectsMissingKeysAfterBackupRestore() {
         NodePublicKeys older = WireGuardKeys.generate().publicKeys();
 
-        assertTrue(DesiredStateFactory.isMissingKeys(member(1, older, underlay(1), null), ownKeys));
-        assertFalse(DesiredStateFactory.isMissingKeys(self(null), ownKeys));
-        assertFalse(DesiredStateFactory.isMissingKeys(member(1, older, underlay(1), Phase.REKEY_SPARE), ownKeys));
+        assertTrue(DesiredTunnelStateFactory.isMissingKeys(member(1, older, underlay(1), null), ownKeys));
+        assertFalse(DesiredTunnelStateFactory.isMissingKeys(self(null), ownKeys));
+        assertFalse(DesiredTunnelStateFactory.isMissingKeys(member(1, older, underlay(1), Phase.REKEY_SPARE), ownKeys));
     }
 
     @Test
@@ -227,7 +227,7 @@ class DesiredStateFactoryTest {
         Netmap netmap = netmap(self, relay, behindNat);
         PeerPath relayed = new PeerPath.Relayed(relay.id(), new PeerPath.Direct(null, false, 0));
         LocalContext context = context(Map.of(relay.id(), DIRECT, behindNat.id(), relayed), List.of(), null);
-        DesiredWireGuardState network = DesiredStateFactory.of(netmap, self, ownKeys, context);
+        DesiredWireGuardState network = DesiredTunnelStateFactory.of(netmap, self, ownKeys, context);
 
         assertEquals(
                 List.of("10.0.0.2/32", "10.0.0.3/32", "fd00::2/128", "fd00::3/128"),
@@ -252,7 +252,7 @@ class DesiredStateFactoryTest {
         Function<PeerPair, @Nullable PresharedKey> psks =
                 pair -> known && pair.node().equals(other.id()) ? testPsk(pair.generation()) : null;
         LocalContext context = new LocalContext(Map.of(other.id(), DIRECT), null, 1400, List.of(), null, psks);
-        DesiredWireGuardState network = DesiredStateFactory.of(netmap(self, other), self, ownKeys, context);
+        DesiredWireGuardState network = DesiredTunnelStateFactory.of(netmap(self, other), self, ownKeys, context);
         return network.peers().get(0).mainPsk();
     }
 
@@ -263,7 +263,7 @@ class DesiredStateFactoryTest {
         Member other = member(2, otherKeys.withGeneration(1), underlay(2), null);
         LocalContext context = new LocalContext(
                 Map.of(other.id(), DIRECT), null, 1400, List.of(), null, pair -> testPsk(pair.generation()));
-        DesiredWireGuardState network = DesiredStateFactory.of(netmap(self, other), self, keys, context);
+        DesiredWireGuardState network = DesiredTunnelStateFactory.of(netmap(self, other), self, keys, context);
         DesiredPeer peer = network.peers().get(0);
         assertEquals(testPsk(1), peer.mainPsk());
         assertNull(peer.sparePsk());
@@ -277,7 +277,7 @@ class DesiredStateFactoryTest {
         Member other = member(3, WireGuardKeys.generate().publicKeys(), underlay(3), null);
         Netmap.SpokeConfig spoke = new Netmap.SpokeConfig(self.id(), prefixes("192.168.7.0/24"));
         Netmap netmap = netmapOf(prefixes("10.0.0.0/24", "fd00::/64"), List.of(self, hub, other), Topology.HUB, spoke);
-        DesiredWireGuardState network = DesiredStateFactory.of(netmap, self, ownKeys);
+        DesiredWireGuardState network = DesiredTunnelStateFactory.of(netmap, self, ownKeys);
         assertEquals(1, network.peers().size());
         assertEquals(
                 List.of("10.0.0.0/24", "10.0.0.2/32", "192.168.7.0/24", "fd00::/64"),
@@ -293,7 +293,7 @@ class DesiredStateFactoryTest {
         Member router = node(2, "router", Role.PEER, otherKeys, List.of(office, shared, nested));
         List<Prefix> attached = List.of(shared, Prefix.parse("172.20.0.0/16"));
         LocalContext context = context(Map.of(router.id(), DIRECT), attached, null);
-        DesiredWireGuardState network = DesiredStateFactory.of(netmap(self, router), self, ownKeys, context);
+        DesiredWireGuardState network = DesiredTunnelStateFactory.of(netmap(self, router), self, ownKeys, context);
         assertEquals(
                 Set.of(office, Prefix.parse("10.0.0.2/32")),
                 network.peers().get(0).allowedIps());
@@ -319,20 +319,20 @@ class DesiredStateFactoryTest {
 
         Map<NodeId, PeerPath> paths = Map.of(first.id(), DIRECT, second.id(), DIRECT);
         DesiredWireGuardState withoutExit =
-                DesiredStateFactory.of(netmap, self, ownKeys, context(paths, List.of(), null));
-        assertTrue(withoutExit.peers().stream().noneMatch(DesiredStateFactoryTest::hasDefaultRoute));
+                DesiredTunnelStateFactory.of(netmap, self, ownKeys, context(paths, List.of(), null));
+        assertTrue(withoutExit.peers().stream().noneMatch(DesiredTunnelStateFactoryTest::hasDefaultRoute));
         assertFalse(withoutExit.pools().contains(defaultRoute));
 
         DesiredWireGuardState withExit =
-                DesiredStateFactory.of(netmap, self, ownKeys, context(paths, List.of(), second.id()));
+                DesiredTunnelStateFactory.of(netmap, self, ownKeys, context(paths, List.of(), second.id()));
         assertFalse(hasDefaultRoute(withExit.peers().get(0)));
         assertTrue(hasDefaultRoute(withExit.peers().get(1)));
         assertTrue(withExit.pools().contains(defaultRoute));
 
         paths = Map.of(first.id(), DIRECT, second.id(), new PeerPath.Relayed(first.id(), DIRECT));
         DesiredWireGuardState relayed =
-                DesiredStateFactory.of(netmap, self, ownKeys, context(paths, List.of(), second.id()));
-        assertTrue(relayed.peers().stream().noneMatch(DesiredStateFactoryTest::hasDefaultRoute));
+                DesiredTunnelStateFactory.of(netmap, self, ownKeys, context(paths, List.of(), second.id()));
+        assertTrue(relayed.peers().stream().noneMatch(DesiredTunnelStateFactoryTest::hasDefaultRoute));
         assertFalse(relayed.pools().contains(defaultRoute));
         assertTrue(relayed.peers().get(0).allowedIps().contains(Prefix.parse("192.168.3.0/24")));
     }
@@ -346,11 +346,12 @@ class DesiredStateFactoryTest {
 
         assertEquals(
                 new Config(true, netmap.pools(), List.of(), List.of(Prefix.parse("192.168.3.0/24"))),
-                DesiredStateFactory.forwarding(netmap, hub));
+                DesiredTunnelStateFactory.forwarding(netmap, hub));
         assertEquals(
                 new Config(false, netmap.pools(), prefixes("0.0.0.0/0", "192.168.3.0/24"), List.of()),
-                DesiredStateFactory.forwarding(netmap, router));
+                DesiredTunnelStateFactory.forwarding(netmap, router));
         assertEquals(
-                new Config(false, netmap.pools(), List.of(), List.of()), DesiredStateFactory.forwarding(netmap, peer));
+                new Config(false, netmap.pools(), List.of(), List.of()),
+                DesiredTunnelStateFactory.forwarding(netmap, peer));
     }
 }

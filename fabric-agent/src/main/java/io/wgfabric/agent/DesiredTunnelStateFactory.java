@@ -40,8 +40,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the desired state of this node's interfaces from the netmap and the node's keys. Has no side effects. */
-final class DesiredStateFactory {
-    private DesiredStateFactory() {}
+final class DesiredTunnelStateFactory {
+    private DesiredTunnelStateFactory() {}
 
     /**
      * The host-local inputs to the WireGuard configuration. The netmap does not contain them.

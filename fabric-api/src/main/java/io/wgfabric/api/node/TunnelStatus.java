@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param handshakeSeconds the age of the latest handshake; null if there was none or the path is relayed
  * @param via the relay; null for a direct path
  */
-public record TunnelReport(
+public record TunnelStatus(
         NodeId other,
         @Nullable Long handshakeSeconds,
         @Nullable NodeId via) {
@@ -26,7 +26,7 @@ public record TunnelReport(
             "invalid tunnel report: expected 'PEER_ID SECONDS' (time since the last handshake),"
                     + " 'PEER_ID -' (no handshake) or 'PEER_ID via RELAY_ID' (relayed)";
 
-    public TunnelReport {
+    public TunnelStatus {
         Objects.requireNonNull(other);
         if (handshakeSeconds != null && via != null) {
             throw new IllegalArgumentException("a tunnel report cannot contain both a handshake time and a relay");
@@ -41,12 +41,12 @@ public record TunnelReport(
     }
 
     /** Returns the report for a direct tunnel. The handshake age is capped, and null if there was no handshake. */
-    public static TunnelReport direct(NodeId other, @Nullable Long handshakeSeconds) {
-        return new TunnelReport(other, handshakeSeconds == null ? null : Math.min(handshakeSeconds, MAX_SECONDS), null);
+    public static TunnelStatus direct(NodeId other, @Nullable Long handshakeSeconds) {
+        return new TunnelStatus(other, handshakeSeconds == null ? null : Math.min(handshakeSeconds, MAX_SECONDS), null);
     }
 
-    public static TunnelReport relayed(NodeId other, NodeId via) {
-        return new TunnelReport(other, null, via);
+    public static TunnelStatus relayed(NodeId other, NodeId via) {
+        return new TunnelStatus(other, null, via);
     }
 
     /**
@@ -54,7 +54,7 @@ public record TunnelReport(
      *
      * @throws IllegalArgumentException if the text is not a valid tunnel report
      */
-    public static TunnelReport parse(String text) {
+    public static TunnelStatus parse(String text) {
         String[] fields = text.split(" ", -1);
         if (fields.length == 3 && fields[1].equals(VIA)) {
             return relayed(new NodeId(fields[0]), new NodeId(fields[2]));
@@ -62,7 +62,7 @@ public record TunnelReport(
         if (fields.length != 2) {
             throw new IllegalArgumentException(FORMAT_ERROR);
         }
-        return new TunnelReport(new NodeId(fields[0]), fields[1].equals(NEVER) ? null : seconds(fields[1]), null);
+        return new TunnelStatus(new NodeId(fields[0]), fields[1].equals(NEVER) ? null : seconds(fields[1]), null);
     }
 
     private static long seconds(String text) {

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A replica that records every command and returns the number applied so far. Safe to read from any thread. */
-public final class RecordingReplica implements ReplicatedStateMachine {
+public final class CommandRecordingReplica implements ReplicatedStateMachine {
     private final List<String> commands = new ArrayList<>();
     private @Nullable Throwable haltCause;
     private int restoreCount;

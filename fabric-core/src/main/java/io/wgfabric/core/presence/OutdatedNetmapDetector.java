@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
  * netmaps or withhold genuine ones, so every manager checks the digest that nodes report in their heartbeats. Direct
  * heartbeats are tracked separately from those gossiped by other managers, which may lie. Thread-safe.
  */
-public final class NetmapDriftDetector {
+public final class OutdatedNetmapDetector {
     /** The delay before a node's outdated or wrong netmap is reported. It is three heartbeat intervals. */
     public static final Duration GRACE_PERIOD = NodePresenceTracker.HEARTBEAT_INTERVAL.multipliedBy(3);
 
-    private static final Logger LOGGER = System.getLogger(NetmapDriftDetector.class.getName());
+    private static final Logger LOGGER = System.getLogger(OutdatedNetmapDetector.class.getName());
 
     /** The origin of a heartbeat. {@code direct} is false if another manager relayed the heartbeat. */
     private record ReportSource(NodeId node, boolean direct) {}

@@ -12,7 +12,7 @@ import java.util.List;
  * server; {@code $SELF} and {@code $VPN}, the addresses of the host and of the VPN server; {@code $WEB}, an "internet"
  * host; and {@code $POOL}, the cluster's IPv4 pool.
  */
-public enum OtherNetworkSoftware {
+public enum NetworkSoftwareFixture {
     NFTABLES("nftables service reloads", List.of("nft"), List.of("nftables.conf"), "", "nft -f /etc/nftables.conf"),
 
     NFTABLES_CLOSED("firewall drops all forwarded traffic", List.of("nft"), List.of("nftables.conf"), "", """
@@ -248,7 +248,7 @@ public enum OtherNetworkSoftware {
      * @param serverScript the script that runs first, on the VPN server or on the host's upstream router; may be empty
      * @param script the script that starts the software and returns once it is active
      */
-    OtherNetworkSoftware(
+    NetworkSoftwareFixture(
             String title, List<String> programs, List<String> configFiles, String serverScript, String script) {
         this.title = title;
         this.programs = String.join(" ", programs);
@@ -289,7 +289,7 @@ public enum OtherNetworkSoftware {
      * NAME.server} before {@code NAME}.
      */
     public static void writeScripts(Path directory) {
-        for (OtherNetworkSoftware software : values()) {
+        for (NetworkSoftwareFixture software : values()) {
             TestFileUtils.write(directory.resolve(software.name()), software.script);
             TestFileUtils.write(directory.resolve(software.name() + ".server"), software.serverScript);
         }

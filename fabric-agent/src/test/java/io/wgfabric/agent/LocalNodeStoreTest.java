@@ -41,24 +41,24 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class NodeStoreTest {
+class LocalNodeStoreTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
 
     @TempDir
     Path temp;
 
-    private NodeStore store() {
-        return new NodeStore(temp.resolve("node"));
+    private LocalNodeStore store() {
+        return new LocalNodeStore(temp.resolve("node"));
     }
 
-    private NodeStore joined() throws IOException {
-        NodeStore store = store();
+    private LocalNodeStore joined() throws IOException {
+        LocalNodeStore store = store();
         store.beginJoin("hash");
         complete(store);
         return store;
     }
 
-    private static void complete(NodeStore store) throws IOException {
+    private static void complete(LocalNodeStore store) throws IOException {
         KeyPair tls = store.pendingTlsKeys();
         CertificateAuthority ca = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
         NodeId id = NodeId.of(1);
@@ -72,8 +72,8 @@ class NodeStoreTest {
 
     @Test
     void stateSurvivesRestart() throws IOException {
-        NodeStore store = joined();
-        NodeStore reopened = store();
+        LocalNodeStore store = joined();
+        LocalNodeStore reopened = store();
         assertTrue(reopened.hasJoined());
         assertEquals(store.identity(), reopened.identity());
         assertEquals(store.publicKeys(), reopened.publicKeys());
@@ -110,7 +110,7 @@ class NodeStoreTest {
 
     @Test
     void rejectedJoinLeavesNoFiles() throws IOException {
-        NodeStore store = store();
+        LocalNodeStore store = store();
         store.beginJoin("hash");
         store.erase();
         assertFalse(Files.exists(temp.resolve("node")));
@@ -119,7 +119,7 @@ class NodeStoreTest {
     /** Tests erasing a directory that cannot be deleted. A path that ends in a dot simulates a mount point. */
     @Test
     void undeletableDirectoryIsLeftEmpty() throws IOException {
-        NodeStore store = new NodeStore(temp.resolve("node").resolve("."));
+        LocalNodeStore store = new LocalNodeStore(temp.resolve("node").resolve("."));
         store.beginJoin("hash");
         store.erase();
         try (Stream<Path> remaining = Files.list(temp.resolve("node"))) {
@@ -129,7 +129,7 @@ class NodeStoreTest {
 
     @Test
     void hostSettingsPersistUntilErase() throws IOException {
-        NodeStore store = joined();
+        LocalNodeStore store = joined();
         assertTrue(store.hostSettings().exitNode().isEmpty());
         store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(NodeId.of(7)));
         assertEquals(
@@ -145,7 +145,7 @@ class NodeStoreTest {
 
     @Test
     void eraseKeepsUnrelatedFiles() throws IOException {
-        NodeStore store = joined();
+        LocalNodeStore store = joined();
         Files.writeString(temp.resolve("node").resolve("mine.txt"), "mine");
         store.erase();
         assertTrue(Files.exists(temp.resolve("node").resolve("mine.txt")));
@@ -161,7 +161,7 @@ class NodeStoreTest {
 
     @Test
     void nextKeySurvivesRestartAndIsPromoted() throws IOException {
-        NodeStore store = joined();
+        LocalNodeStore store = joined();
         PrivateKey next = PrivateKey.generate(new SecureRandom());
         store.keyStore().saveKeys(store.keyStore().keys().withNext(InterfaceSlot.MAIN, next));
         WireGuardKeys restarted = store().keyStore().keys();
@@ -237,7 +237,7 @@ class NodeStoreTest {
 
     @Test
     void interruptedKeyWriteKeepsOldKeys() throws IOException {
-        NodeStore store = joined();
+        LocalNodeStore store = joined();
         WireGuardKeys before = store.keyStore().keys();
         Path blocker = block("wireguard.json");
         PrivateKey next = PrivateKey.generate(new SecureRandom());
@@ -272,6 +272,6 @@ class NodeStoreTest {
     @Test
     void directoryCreationErrorSuggestsDataOption() throws IOException {
         Path file = Files.writeString(temp.resolve("file"), "");
-        assertFailsWith(IOException.class, "--data", () -> new NodeStore(file.resolve("node")).beginJoin("hash"));
+        assertFailsWith(IOException.class, "--data", () -> new LocalNodeStore(file.resolve("node")).beginJoin("hash"));
     }
 }

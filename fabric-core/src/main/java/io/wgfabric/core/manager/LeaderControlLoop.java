@@ -15,7 +15,7 @@ import java.time.InstantSource;
  * <p>Ticks are level-triggered and idempotent, so a new leader resumes where the old one stopped. Confined to the
  * thread that calls {@link #tick}.
  */
-public final class LeaderController {
+public final class LeaderControlLoop {
     /** The interval between runs of the leader's control loop while work is in progress. */
     public static final Duration TICK_INTERVAL = Duration.ofMillis(200);
 
@@ -42,7 +42,7 @@ public final class LeaderController {
     private final NodeExpiryController expiry;
 
     /** Creates the control loop. The presence tracker's clock measures elapsed time; {@code clock} dates commands. */
-    public LeaderController(Fabric fabric, ReplicatedLog log, NodePresenceTracker presence, InstantSource clock) {
+    public LeaderControlLoop(Fabric fabric, ReplicatedLog log, NodePresenceTracker presence, InstantSource clock) {
         this.fabric = fabric;
         this.log = log;
         CommandSubmitter submitter = new CommandSubmitter(fabric, clock);

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * live session to lose. A handshake on an entry that is about to be reset does not count. A peer whose PSK is not yet
  * known is pending on either slot.
  */
-final class KeyRotationInterfaceSelector {
+final class PeerMigrationPlanner {
     private final DesiredWireGuardState desired;
     private final ObservedWireGuardState actual;
     private final Instant now;
@@ -31,15 +31,14 @@ final class KeyRotationInterfaceSelector {
     private final boolean[] stillInUse = new boolean[2];
     private final Set<String> pendingPeers = new TreeSet<>();
 
-    private KeyRotationInterfaceSelector(DesiredWireGuardState desired, ObservedWireGuardState actual, Instant now) {
+    private PeerMigrationPlanner(DesiredWireGuardState desired, ObservedWireGuardState actual, Instant now) {
         this.desired = desired;
         this.actual = actual;
         this.now = now;
     }
 
-    static KeyRotationInterfaceSelector decide(
-            DesiredWireGuardState desired, ObservedWireGuardState actual, Instant now) {
-        KeyRotationInterfaceSelector assignment = new KeyRotationInterfaceSelector(desired, actual, now);
+    static PeerMigrationPlanner decide(DesiredWireGuardState desired, ObservedWireGuardState actual, Instant now) {
+        PeerMigrationPlanner assignment = new PeerMigrationPlanner(desired, actual, now);
         actual.spare()
                 .peers()
                 .forEach((key, peer) -> peer.allowedIps().forEach(prefix -> assignment.spareOwners.put(prefix, key)));

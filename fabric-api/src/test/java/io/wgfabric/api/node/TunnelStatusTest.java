@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class TunnelReportTest {
+class TunnelStatusTest {
     private static final NodeId TWO = NodeId.of(2);
 
     @ParameterizedTest
@@ -21,7 +21,7 @@ class TunnelReportTest {
                 "n-0000000000002 via n-0000000000003"
             })
     void roundTripsTextForm(String text) {
-        assertEquals(text, TunnelReport.parse(text).toString());
+        assertEquals(text, TunnelStatus.parse(text).toString());
     }
 
     @ParameterizedTest
@@ -44,12 +44,12 @@ class TunnelReportTest {
                 "p1 12"
             })
     void rejectsMalformedText(String text) {
-        assertThrows(IllegalArgumentException.class, () -> TunnelReport.parse(text));
+        assertThrows(IllegalArgumentException.class, () -> TunnelStatus.parse(text));
     }
 
     @Test
     void handshakeAgeIsCappedAndOnlyForDirectPaths() {
-        assertThrows(IllegalArgumentException.class, () -> new TunnelReport(TWO, 1L, NodeId.of(3)));
-        assertEquals(1_000_000_000L, TunnelReport.direct(TWO, Long.MAX_VALUE).handshakeSeconds());
+        assertThrows(IllegalArgumentException.class, () -> new TunnelStatus(TWO, 1L, NodeId.of(3)));
+        assertEquals(1_000_000_000L, TunnelStatus.direct(TWO, Long.MAX_VALUE).handshakeSeconds());
     }
 }

@@ -12,7 +12,7 @@ import java.util.Set;
 import org.HdrHistogram.Histogram;
 
 /** The contents of a load test report at one point in time, with events in chronological order. */
-record ReportData(
+record LoadTestResults(
         String title,
         Instant startTime,
         Duration duration,
@@ -21,7 +21,7 @@ record ReportData(
         Map<String, ReachabilityMatrix> reachability,
         List<ReportEntry> headlines,
         List<ReportEntry> entries) {
-    ReportData {
+    LoadTestResults {
         series = new LinkedHashMap<>(series);
         reachability = new LinkedHashMap<>(reachability);
         events = events.stream()

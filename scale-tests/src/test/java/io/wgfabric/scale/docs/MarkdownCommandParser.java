@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  * A Markdown document parsed into shell commands and their expected output. An indented line such as {@code m1$ fabric
  * status} gives the host and the command. The lines below it are the output, which is omitted if it does not matter.
  */
-final class MarkdownShellTranscript {
+final class MarkdownCommandParser {
     private static final Pattern PROMPT = Pattern.compile("( {4,})([a-z][a-z0-9-]*)\\$ (.+)");
     private static final Pattern HEADING = Pattern.compile("#+ (.+)");
 
@@ -40,13 +40,13 @@ final class MarkdownShellTranscript {
         }
     }
 
-    private MarkdownShellTranscript(Path file, List<String> lines) {
+    private MarkdownCommandParser(Path file, List<String> lines) {
         this.file = file;
         this.lines = lines;
     }
 
-    static MarkdownShellTranscript read(Path file) throws IOException {
-        MarkdownShellTranscript transcript = new MarkdownShellTranscript(file, Files.readAllLines(file));
+    static MarkdownCommandParser read(Path file) throws IOException {
+        MarkdownCommandParser transcript = new MarkdownCommandParser(file, Files.readAllLines(file));
         transcript.parse();
         return transcript;
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * A node's files on disk: its identity, WireGuard keys and netmap. A join writes them in a crash-safe order. {@code
  * node.json} is written last, so its presence marks the node as joined. The join methods are not thread-safe.
  */
-public final class NodeStore {
+public final class LocalNodeStore {
     /** @param token the SHA-256 hash of the token used for the attempt */
     private record PendingJoin(RequestId request, String token) {}
 
@@ -31,11 +31,11 @@ public final class NodeStore {
     private final WireGuardKeyStore keyStore;
     private final NetmapCacheFile netmapFile;
 
-    public NodeStore(Path directory) {
+    public LocalNodeStore(Path directory) {
         this(new IdentityStore(directory));
     }
 
-    public NodeStore(IdentityStore identityStore) {
+    public LocalNodeStore(IdentityStore identityStore) {
         this.identityStore = identityStore;
         directory = identityStore.directory();
         keyStore = new WireGuardKeyStore(directory);

@@ -24,13 +24,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-class NetmapDriftDetectorTest {
+class OutdatedNetmapDetectorTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
     private static final NodeId NODE = NodeId.of(5);
     private static final Instant START = Instant.parse("2026-03-01T12:00:00Z");
 
     private final NetmapSigner signer = signer();
-    private final NetmapDriftDetector detector = new NetmapDriftDetector();
+    private final OutdatedNetmapDetector detector = new OutdatedNetmapDetector();
     private PublishedNetmap published = PublishedNetmap.of(netmap(1), signer);
     private Instant now = START;
     private long stateRevision = 1;
@@ -68,7 +68,7 @@ class NetmapDriftDetectorTest {
     }
 
     private void sendHeartbeats(long applied, @Nullable Bytes digest) {
-        sendHeartbeats(applied, digest, true, NetmapDriftDetector.GRACE_PERIOD.multipliedBy(3));
+        sendHeartbeats(applied, digest, true, OutdatedNetmapDetector.GRACE_PERIOD.multipliedBy(3));
     }
 
     @Test
@@ -89,7 +89,7 @@ class NetmapDriftDetectorTest {
 
     @Test
     void reportsDifferentNetmapAfterGracePeriod() {
-        sendHeartbeats(1, digest(9), true, NetmapDriftDetector.GRACE_PERIOD);
+        sendHeartbeats(1, digest(9), true, OutdatedNetmapDetector.GRACE_PERIOD);
         assertNull(detector.describe(NODE));
         sendHeartbeats(1, digest(9));
         assertTrue(String.valueOf(detector.describe(NODE)).contains("its netmap at revision 1 of epoch 1 differs"));
@@ -102,7 +102,7 @@ class NetmapDriftDetectorTest {
     void reportsStaleNetmapAfterGracePeriod() {
         sendHeartbeats(1, digest(1));
         change(2);
-        sendHeartbeats(1, digest(1), true, NetmapDriftDetector.GRACE_PERIOD);
+        sendHeartbeats(1, digest(1), true, OutdatedNetmapDetector.GRACE_PERIOD);
         assertNull(detector.describe(NODE));
         sendHeartbeats(1, digest(1));
         assertTrue(

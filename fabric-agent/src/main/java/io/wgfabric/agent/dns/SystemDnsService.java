@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** The kinds of service that manage a host's DNS configuration. The agent registers its DNS server with one. */
-enum HostResolver {
+enum SystemDnsService {
     /** Split DNS through systemd-resolved. Only the overlay's domains go to the server on the overlay link. */
     RESOLVED,
     /** The host resolves names through NetworkManager's dnsmasq. It supports split DNS. */
@@ -38,7 +38,7 @@ enum HostResolver {
     }
 
     /** Detects the active DNS manager from the contents of resolv.conf and the running services. */
-    public static HostResolver detect(String resolvConf) {
+    public static SystemDnsService detect(String resolvConf) {
         if (resolvConf.contains("nameserver 127.0.0.53") && Files.isDirectory(Path.of("/run/systemd/resolve"))) {
             return RESOLVED;
         }
