@@ -5,7 +5,7 @@ import java.util.Set;
 
 /** The observed state of this node's WireGuard interfaces. The spare exists only during a key rotation. */
 public record ObservedWireGuardState(ObservedInterfaceState main, ObservedInterfaceState spare) {
-    /** The index of the node's main WireGuard interface. It carries all traffic except during key rotations. */
+    /** The number that stands for the WireGuard interface in normal use. Key rotations use a second one. */
     public static final int MAIN = 0;
 
     /** The index of the node's second (spare) WireGuard interface. It exists only during a key rotation. */

@@ -21,7 +21,7 @@ public record GatewaySettings(PublicKey key, String host, int port, List<Address
     /** The default UDP port on which gateway nodes listen for WireGuard clients that have no agent. */
     public static final int DEFAULT_PORT = 51_822;
 
-    /** The node name under which the gateways' shared IP addresses are reserved. No real node can use it. */
+    /** A node name that no real node can use. IPAM lists it as the owner of the device gateways' addresses. */
     public static final NodeName RESERVED_NAME = new NodeName("fabric-gateways");
 
     /** The host syntax that all WireGuard clients accept. Android rejects underscores. */

@@ -38,7 +38,7 @@ final class AdaptiveTimeout {
         }
     }
 
-    /** Raises the timeout toward {@code millis}. It at most doubles, as a delay may be a one-off pause. */
+    /** Raises the timeout to {@code millis}, but at most doubles it. A delay may be a one-off pause. */
     void raiseTo(long millis) {
         windowMax = Math.max(windowMax, Math.min(maxMillis, Math.min(millis, 2 * millis())));
     }

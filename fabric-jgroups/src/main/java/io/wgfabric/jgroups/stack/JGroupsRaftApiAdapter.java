@@ -10,9 +10,9 @@ final class JGroupsRaftApiAdapter implements FabricRaftProtocol.Backend {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     private final RaftNode node;
-    private final RaftThreadRunner engine;
+    private final RaftBackgroundThreads engine;
 
-    JGroupsRaftApiAdapter(RaftNode node, RaftThreadRunner engine) {
+    JGroupsRaftApiAdapter(RaftNode node, RaftBackgroundThreads engine) {
         this.node = node;
         this.engine = engine;
     }

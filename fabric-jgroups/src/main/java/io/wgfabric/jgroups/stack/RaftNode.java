@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A running Raft member, which creates its components and wires them together.
  *
- * <p>{@link RaftThreadRunner} runs the {@code raft} and {@code apply} threads; the other threads belong to
+ * <p>{@link RaftBackgroundThreads} runs the {@code raft} and {@code apply} threads; the other threads belong to
  * {@link RaftExecutors} and to the event loop of {@link RaftConnectionManager}, which calls the listener methods.
  */
 public final class RaftNode implements RaftConnectionManager.Listener {
@@ -42,7 +42,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
 
     private final RaftExecutors executors;
     private final RaftStorage storage;
-    private final RaftThreadRunner engine;
+    private final RaftBackgroundThreads engine;
     private final RaftMemberAuthorizer authorizer;
     private final RaftConnectionManager connections;
     private final JGroupsTransport transport;
@@ -74,7 +74,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         RaftEventQueue mailbox = new RaftEventQueue();
         this.executors = new RaftExecutors(self);
         this.storage = new RaftStorage(cluster, self, directory);
-        this.engine = new RaftThreadRunner(self, settings, snapshotPolicy, mailbox, executors, this::halt);
+        this.engine = new RaftBackgroundThreads(self, settings, snapshotPolicy, mailbox, executors, this::halt);
         this.authorizer = new RaftMemberAuthorizer(memberFilter, engine::configuration);
         long incarnation = new SecureRandom().nextLong() | 1; // never 0, which means no origin
         this.connections = new RaftConnectionManager(

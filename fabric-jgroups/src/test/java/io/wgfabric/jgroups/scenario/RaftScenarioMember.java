@@ -54,7 +54,7 @@ interface RaftScenarioMember {
 
     Collection<String> voters();
 
-    /** Schedules a crash just before the n-th disk write from now; 0 is the next one. */
+    /** Makes this member crash after the given number of further disk writes. */
     void crashAt(int operation);
 
     /** Sets a one-time hook that runs just before this member writes the next entries to its log. */

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.simulator;
 
-/** Crashes a simulated process just before its n-th disk write, sync or message send. */
+/** Crashes a simulated process after a given number of disk writes, syncs and message sends. */
 final class CrashTrigger {
     private int remaining;
 

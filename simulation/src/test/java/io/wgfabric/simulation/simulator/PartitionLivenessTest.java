@@ -67,7 +67,8 @@ class PartitionLivenessTest {
     }
 
     private static SimulatedCluster newCluster(long seed, int members) {
-        return new SimulatedCluster(new SimulationScenario(seed, SimulationProfile.faultFree(members), List.of()));
+        return new SimulatedCluster(
+                new SimulationScenario(seed, RandomSimulationSettings.faultFree(members), List.of()));
     }
 
     /**

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedCluster {
     private static final int MAX_MEMBERS = 8;
 
-    final SimulationProfile profile;
+    final RandomSimulationSettings profile;
     private final SplittableRandom random;
     final SimulationTraceHasher trace = new SimulationTraceHasher();
     final SimulatedNetwork network = new SimulatedNetwork(trace);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Applies simulation actions to a simulated cluster. An action that is not currently possible is a no-op. */
 final class SimulationActionExecutor {
     private final SimulatedCluster cluster;
-    private final SimulationProfile profile;
+    private final RandomSimulationSettings profile;
 
     SimulationActionExecutor(SimulatedCluster cluster) {
         this.cluster = cluster;

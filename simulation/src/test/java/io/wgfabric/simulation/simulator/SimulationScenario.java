@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /** The complete input of a simulation run, generated from one seed before the run starts. */
-public record SimulationScenario(long seed, SimulationProfile profile, List<SimulationAction> actions) {
+public record SimulationScenario(long seed, RandomSimulationSettings profile, List<SimulationAction> actions) {
 
     /** One in this many simulation runs includes the real state machine and agents. The others test Raft alone. */
     public static final int FULL_STACK_ONE_IN = 10;
@@ -32,7 +32,7 @@ public record SimulationScenario(long seed, SimulationProfile profile, List<Simu
     /** Generates a scenario with {@code count} actions. A smaller count yields a prefix of the same sequence. */
     public static SimulationScenario of(long seed, boolean fullStack, int count) {
         SplittableRandom random = new SplittableRandom(seed);
-        SimulationProfile profile = SimulationProfile.random(fullStack, random);
+        RandomSimulationSettings profile = RandomSimulationSettings.random(fullStack, random);
         int totalWeight =
                 profile.weights().values().stream().mapToInt(Integer::intValue).sum();
         List<SimulationAction> actions = new ArrayList<>(count);
@@ -42,7 +42,7 @@ public record SimulationScenario(long seed, SimulationProfile profile, List<Simu
         return new SimulationScenario(seed, profile, actions);
     }
 
-    private static SimulationAction.Kind pickKind(SimulationProfile profile, int roll) {
+    private static SimulationAction.Kind pickKind(RandomSimulationSettings profile, int roll) {
         int remaining = roll;
         for (Map.Entry<SimulationAction.Kind, Integer> entry : profile.weights().entrySet()) {
             remaining -= entry.getValue();

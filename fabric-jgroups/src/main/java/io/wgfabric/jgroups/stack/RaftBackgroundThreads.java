@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Runs a member's two threads: {@code raft} for the protocol and the on-disk log, and {@code apply} for the state
  * machine. Its state may be read at any time, from any thread; the caller serializes startup and {@link #join}.
  */
-final class RaftThreadRunner {
+final class RaftBackgroundThreads {
     private final String self;
     private final RaftSettings settings;
     private final SnapshotPolicy snapshotPolicy;
@@ -39,7 +39,7 @@ final class RaftThreadRunner {
     private @Nullable Thread raftThread;
     private @Nullable Thread applyThread;
 
-    RaftThreadRunner(
+    RaftBackgroundThreads(
             String self,
             RaftSettings settings,
             SnapshotPolicy snapshotPolicy,

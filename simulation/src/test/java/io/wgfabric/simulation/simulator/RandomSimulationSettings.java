@@ -18,7 +18,7 @@ import java.util.SplittableRandom;
  * @param lossOneIn one in this many messages is dropped, and one is duplicated
  * @param reorderOneIn one in this many messages is reordered
  */
-public record SimulationProfile(
+public record RandomSimulationSettings(
         boolean fullStack,
         int members,
         int initialVoters,
@@ -36,14 +36,14 @@ public record SimulationProfile(
     /**
      * Returns a simulation profile without random faults. All members start as voters. Tests can still inject faults.
      */
-    static SimulationProfile faultFree(int members) {
+    static RandomSimulationSettings faultFree(int members) {
         RaftSettings settings = new RaftSettings(100, 3, 20, 16, 4_000, 3, 2_000, 1 << 20);
         SnapshotPolicy snapshots = new SnapshotPolicy(1_000, 1 << 20, 0);
-        return new SimulationProfile(
+        return new RandomSimulationSettings(
                 false, members, members, settings, snapshots, 1 << 16, 1_000, 16, Map.of(), 1, 1, 1, 1);
     }
 
-    static SimulationProfile random(boolean fullStack, SplittableRandom random) {
+    static RandomSimulationSettings random(boolean fullStack, SplittableRandom random) {
         int members = 3 + random.nextInt(3);
         int initialVoters =
                 !fullStack && random.nextInt(4) == 0 ? 1 + random.nextInt(2) : 3 + random.nextInt(members - 2);
@@ -79,7 +79,7 @@ public record SimulationProfile(
         weights.put(SimulationAction.Kind.ELECT, 8 + random.nextInt(40));
         weights.put(SimulationAction.Kind.ISOLATED_LEADER, random.nextInt(30));
         weights.put(SimulationAction.Kind.AGENT, fullStack ? 80 : 0);
-        return new SimulationProfile(
+        return new RandomSimulationSettings(
                 fullStack,
                 members,
                 initialVoters,
