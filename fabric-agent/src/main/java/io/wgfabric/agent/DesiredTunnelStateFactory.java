@@ -26,7 +26,7 @@ import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
-import io.wgfabric.core.state.TenantHandler;
+import io.wgfabric.core.state.TenantIsolationHandler;
 import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -207,7 +207,8 @@ final class DesiredTunnelStateFactory {
     }
 
     private static boolean belongsToTenant(Member self) {
-        return self.tags() != null && self.tags().stream().anyMatch(tag -> tag.startsWith(TenantHandler.TAG_PREFIX));
+        return self.tags() != null
+                && self.tags().stream().anyMatch(tag -> tag.startsWith(TenantIsolationHandler.TAG_PREFIX));
     }
 
     private static List<Prefix> hubsAndManagers(Netmap netmap) {

@@ -9,7 +9,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.TenantHandler;
+import io.wgfabric.core.state.TenantIsolationHandler;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -34,7 +34,7 @@ public final class Tenant {
         }
         this.fabric = fabric;
         this.tokens = tokens;
-        tag = TenantHandler.TAG_PREFIX + name;
+        tag = TenantIsolationHandler.TAG_PREFIX + name;
     }
 
     /**
@@ -56,14 +56,15 @@ public final class Tenant {
         if (!spec.role().equals(Role.PEER.text())) {
             throw new IllegalArgumentException("a tenant's join token can admit only peers; use the role 'peer'");
         }
-        if (tags.stream().anyMatch(t -> t.startsWith(TenantHandler.TAG_PREFIX))) {
-            throw new IllegalArgumentException("tags that start with '" + TenantHandler.TAG_PREFIX
+        if (tags.stream().anyMatch(t -> t.startsWith(TenantIsolationHandler.TAG_PREFIX))) {
+            throw new IllegalArgumentException("tags that start with '" + TenantIsolationHandler.TAG_PREFIX
                     + "' are set automatically; remove them from the join token request");
         }
         return fabric.freshView()
-                .thenCompose(view -> TenantHandler.hasTenant(view.cluster().orElseThrow(), tag)
-                        ? CompletableFuture.completedFuture(null)
-                        : create(actor))
+                .thenCompose(
+                        view -> TenantIsolationHandler.hasTenant(view.cluster().orElseThrow(), tag)
+                                ? CompletableFuture.completedFuture(null)
+                                : create(actor))
                 .thenCompose(ignored -> tokens.issue(actor, request, spec.withTag(tag)));
     }
 

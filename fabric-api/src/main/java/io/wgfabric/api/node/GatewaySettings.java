@@ -28,7 +28,7 @@ public record GatewaySettings(PublicKey key, String host, int port, List<Address
     private static final Pattern HOST_PATTERN = Pattern.compile("[a-z0-9][a-z0-9.-]{0,252}|[0-9a-f:]{2,39}");
 
     /**
-     * Creates gateway settings.
+     * Creates the settings of the nodes that agentless WireGuard clients connect to.
      *
      * @throws IllegalArgumentException if the host or port is invalid, or two addresses are of the same family
      */

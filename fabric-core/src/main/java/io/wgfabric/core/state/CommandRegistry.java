@@ -225,7 +225,7 @@ public final class CommandRegistry {
                     c -> new PermissionRequirement(c.device().id(), null, true, true),
                     AgentlessDeviceHandler::add),
             define("move-devices/1", 7, MoveDevices.class, c -> system(c.gateway()), AgentlessDeviceHandler::move),
-            define("add-tenant/1", 8, AddTenant.class, c -> admins(c.tag()), TenantHandler::add),
+            define("add-tenant/1", 8, AddTenant.class, c -> admins(c.tag()), TenantIsolationHandler::add),
             define("bypass-hub/1", 8, BypassHub.class, c -> system(c.node()), SubnetRoutingHandler::bypass),
             define(
                     "set-identity-provider/1",

@@ -314,7 +314,8 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Sets the gateway nodes and their shared settings. For an import, it also adds pools and devices atomically.
+     * Sets the gateways, which are the nodes that agentless WireGuard clients connect to. For an import, it also adds
+     * pools and devices atomically.
      *
      * @param shared the gateway settings; without addresses, the current ones are kept or one is allocated
      * @param nodes at most {@link ClusterLimits#MAX_GATEWAYS} hubs; empty to stop serving devices

@@ -49,7 +49,7 @@ final class SubnetRoutingHandler {
         }
         if (!hubTopology
                 && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.TENANTS)
-                && TenantHandler.hasAnyTenant(cluster)) {
+                && TenantIsolationHandler.hasAnyTenant(cluster)) {
             String message =
                     "the mesh topology cannot isolate tenants; remove the 'tenant:' rules from the access policy first";
             return rejected("mesh", Reason.INVALID, message);

@@ -13,7 +13,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** Selects the HTTP server of test managers. */
+/** Decides which HTTP server library the managers in a test use. */
 public final class TestHttpServerFactory {
     /**
      * The default HTTP server for managers in tests. It is Javalin if that is on the class path, otherwise the JDK's

@@ -264,7 +264,7 @@ public final class BuildComparisonBenchmark {
         return nodes.stream().mapToDouble(BuildComparisonBenchmark::cpuMillis).sum();
     }
 
-    /** Returns the CPU time of a node's main process, including children. See stat fields 14 to 17 in proc(5). */
+    /** Returns the CPU time of a node's process under test, including children. See stat fields 14 to 17 in proc(5). */
     private static double cpuMillis(FabricNode node) {
         String stat =
                 TestFileUtils.read(Path.of("/proc", Long.toString(node.machine().pid()), "stat"), 0);

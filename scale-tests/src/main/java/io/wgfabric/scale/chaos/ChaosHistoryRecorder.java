@@ -1,10 +1,10 @@
 package io.wgfabric.scale.chaos;
 
+import io.wgfabric.simulation.history.IdempotencyLinearizabilityModel;
+import io.wgfabric.simulation.history.IpamLinearizabilityModel;
+import io.wgfabric.simulation.history.NodeLinearizabilityModel;
 import io.wgfabric.simulation.history.RecordedOperation;
-import io.wgfabric.simulation.history.SequentialIdempotencyModel;
-import io.wgfabric.simulation.history.SequentialIpamModel;
-import io.wgfabric.simulation.history.SequentialNodeModel;
-import io.wgfabric.simulation.history.SequentialTokenModel;
+import io.wgfabric.simulation.history.TokenLinearizabilityModel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,16 +32,18 @@ final class ChaosHistoryRecorder {
     record ExpectedAuditEntry(String request, @Nullable String outcome) {}
 
     final PerObjectLinearizabilityChecker<
-                    SequentialTokenModel.TokenState, SequentialTokenModel.Request, SequentialTokenModel.Response>
-            tokenHistories = new PerObjectLinearizabilityChecker<>("token", new SequentialTokenModel());
+                    TokenLinearizabilityModel.TokenState,
+                    TokenLinearizabilityModel.Request,
+                    TokenLinearizabilityModel.Response>
+            tokenHistories = new PerObjectLinearizabilityChecker<>("token", new TokenLinearizabilityModel());
     final PerObjectLinearizabilityChecker<
-                    SequentialNodeModel.State, SequentialNodeModel.Request, SequentialNodeModel.Response>
-            nodeHistories = new PerObjectLinearizabilityChecker<>("node", new SequentialNodeModel());
+                    NodeLinearizabilityModel.State, NodeLinearizabilityModel.Request, NodeLinearizabilityModel.Response>
+            nodeHistories = new PerObjectLinearizabilityChecker<>("node", new NodeLinearizabilityModel());
     final PerObjectLinearizabilityChecker<
-                    SequentialIpamModel.Lease, SequentialIpamModel.Request, SequentialIpamModel.Response>
-            addressHistories = new PerObjectLinearizabilityChecker<>("address", new SequentialIpamModel());
+                    IpamLinearizabilityModel.Lease, IpamLinearizabilityModel.Request, IpamLinearizabilityModel.Response>
+            addressHistories = new PerObjectLinearizabilityChecker<>("address", new IpamLinearizabilityModel());
     final PerObjectLinearizabilityChecker<String, String, String> responseHistories =
-            new PerObjectLinearizabilityChecker<>("request", new SequentialIdempotencyModel());
+            new PerObjectLinearizabilityChecker<>("request", new IdempotencyLinearizabilityModel());
 
     final Map<String, CreatedToken> tokens = new ConcurrentHashMap<>();
     final Map<String, AdmittedNode> nodes = new ConcurrentHashMap<>();

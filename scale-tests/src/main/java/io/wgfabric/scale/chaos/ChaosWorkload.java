@@ -11,9 +11,9 @@ import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
 import io.wgfabric.scale.chaos.RetryingApiClient.RequestOutcome;
 import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.history.NodeLinearizabilityModel;
 import io.wgfabric.simulation.history.RecordedOperation;
-import io.wgfabric.simulation.history.SequentialNodeModel;
-import io.wgfabric.simulation.history.SequentialTokenModel;
+import io.wgfabric.simulation.history.TokenLinearizabilityModel;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.time.Duration;
@@ -188,13 +188,15 @@ final class ChaosWorkload {
         }
     }
 
-    private SequentialNodeModel.Request randomNodeChange(Random random) {
+    private NodeLinearizabilityModel.Request randomNodeChange(Random random) {
         int removalPercent = liveNodeCount() > TARGET_NODE_COUNT ? 80 : 35;
         int roll = random.nextInt(100);
         if (roll < removalPercent) {
-            return SequentialNodeModel.Request.REMOVE;
+            return NodeLinearizabilityModel.Request.REMOVE;
         }
-        return random.nextBoolean() ? SequentialNodeModel.Request.QUARANTINE : SequentialNodeModel.Request.RELEASE;
+        return random.nextBoolean()
+                ? NodeLinearizabilityModel.Request.QUARANTINE
+                : NodeLinearizabilityModel.Request.RELEASE;
     }
 
     private String nextId(String prefix) {
@@ -271,7 +273,8 @@ final class ChaosWorkload {
             synchronized (liveNodes) {
                 liveNodes.add(created);
             }
-        } else if (operation instanceof ChangeNode change && change.action() == SequentialNodeModel.Request.REMOVE) {
+        } else if (operation instanceof ChangeNode change
+                && change.action() == NodeLinearizabilityModel.Request.REMOVE) {
             synchronized (liveNodes) {
                 // Keep some removed nodes, so that clients also operate on nodes that no longer exist.
                 if (!response.ok() || change.node().id().hashCode() % 3 != 0) {
@@ -339,13 +342,13 @@ final class ChaosWorkload {
     /** Records a token read for the linearizability check. A row with another ID means that it was not found. */
     void recordTokenRead(CreatedToken token, JsonNode row, long invoked, long returned) {
         boolean exists = row.path("id").asString("").equals(token.id());
-        SequentialTokenModel.Response observed = exists
-                ? new SequentialTokenModel.ReadResult(
+        TokenLinearizabilityModel.Response observed = exists
+                ? new TokenLinearizabilityModel.ReadResult(
                         row.path("used").asInt(-1), row.path("revoked").isString())
-                : new SequentialTokenModel.TokenNotFound();
+                : new TokenLinearizabilityModel.TokenNotFound();
         recorder.tokenHistories.add(
                 token.key(),
-                RecordedOperation.of("look", invoked, returned, new SequentialTokenModel.Read(), observed));
+                RecordedOperation.of("look", invoked, returned, new TokenLinearizabilityModel.Read(), observed));
     }
 
     private void readNode(FabricNode host, AdmittedNode node) {
@@ -360,12 +363,12 @@ final class ChaosWorkload {
 
     /** Records a node read for the linearizability check. A row with another ID means that it was not found. */
     void recordNodeRead(AdmittedNode node, JsonNode row, long invoked, long returned) {
-        SequentialNodeModel.Response observed = SequentialNodeModel.Response.NOT_FOUND;
+        NodeLinearizabilityModel.Response observed = NodeLinearizabilityModel.Response.NOT_FOUND;
         if (row.path("id").asString("").equals(node.id())) {
             boolean quarantined = row.path("status").asString("").equals("quarantined");
             observed = quarantined
-                    ? SequentialNodeModel.Response.READ_QUARANTINED
-                    : SequentialNodeModel.Response.READ_ACTIVE;
+                    ? NodeLinearizabilityModel.Response.READ_QUARANTINED
+                    : NodeLinearizabilityModel.Response.READ_ACTIVE;
             String address = row.path("addresses").path(0).asString("");
             if (!address.equals(node.address())) {
                 recorder.recordViolation(
@@ -374,7 +377,7 @@ final class ChaosWorkload {
         }
         recorder.nodeHistories.add(
                 node.name(),
-                RecordedOperation.of("look", invoked, returned, SequentialNodeModel.Request.READ, observed));
+                RecordedOperation.of("look", invoked, returned, NodeLinearizabilityModel.Request.READ, observed));
     }
 
     private void readStatus(FabricNode host) {

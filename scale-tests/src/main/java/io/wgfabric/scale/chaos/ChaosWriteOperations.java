@@ -1,10 +1,10 @@
 package io.wgfabric.scale.chaos;
 
-import static io.wgfabric.simulation.history.SequentialNodeModel.Request.JOIN;
-import static io.wgfabric.simulation.history.SequentialNodeModel.Request.READ;
-import static io.wgfabric.simulation.history.SequentialNodeModel.Request.REMOVE;
-import static io.wgfabric.simulation.history.SequentialNodeModel.Response.NOT_FOUND;
-import static io.wgfabric.simulation.history.SequentialNodeModel.Response.OK;
+import static io.wgfabric.simulation.history.NodeLinearizabilityModel.Request.JOIN;
+import static io.wgfabric.simulation.history.NodeLinearizabilityModel.Request.READ;
+import static io.wgfabric.simulation.history.NodeLinearizabilityModel.Request.REMOVE;
+import static io.wgfabric.simulation.history.NodeLinearizabilityModel.Response.NOT_FOUND;
+import static io.wgfabric.simulation.history.NodeLinearizabilityModel.Response.OK;
 import static java.util.Map.entry;
 
 import io.wgfabric.api.common.Bytes;
@@ -15,10 +15,10 @@ import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.CreatedToken;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
+import io.wgfabric.simulation.history.IpamLinearizabilityModel;
+import io.wgfabric.simulation.history.NodeLinearizabilityModel;
 import io.wgfabric.simulation.history.RecordedOperation;
-import io.wgfabric.simulation.history.SequentialIpamModel;
-import io.wgfabric.simulation.history.SequentialNodeModel;
-import io.wgfabric.simulation.history.SequentialTokenModel;
+import io.wgfabric.simulation.history.TokenLinearizabilityModel;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.util.Base64;
@@ -62,10 +62,10 @@ final class ChaosWriteOperations {
                 String id = response.body().path("id").asString("");
                 String text = response.body().path("token").asString("");
                 recorder.tokens.putIfAbsent(requestId, new CreatedToken(requestId, id, text, uses, address));
-                var create = new SequentialTokenModel.Create(uses);
+                var create = new TokenLinearizabilityModel.Create(uses);
                 recorder.tokenHistories.add(
                         requestId,
-                        RecordedOperation.of("create", invoked, returned, create, new SequentialTokenModel.Ok()));
+                        RecordedOperation.of("create", invoked, returned, create, new TokenLinearizabilityModel.Ok()));
             } else if (!response.problemType().equals("address-taken") || address == null) {
                 recorder.recordViolation("token creation was unexpectedly rejected: " + response);
             }
@@ -75,7 +75,7 @@ final class ChaosWriteOperations {
         public void recordIndeterminate(ChaosHistoryRecorder recorder, long invoked) {
             recorder.tokenHistories.add(
                     requestId,
-                    RecordedOperation.indeterminate("create", invoked, new SequentialTokenModel.Create(uses)));
+                    RecordedOperation.indeterminate("create", invoked, new TokenLinearizabilityModel.Create(uses)));
         }
     }
 
@@ -124,7 +124,7 @@ final class ChaosWriteOperations {
 
         @Override
         public void recordResponse(ChaosHistoryRecorder recorder, long invoked, long returned, ApiResponse response) {
-            SequentialTokenModel.Response tokenResponse = tokenResponse(response);
+            TokenLinearizabilityModel.Response tokenResponse = tokenResponse(response);
             if (tokenResponse == null) {
                 recorder.recordViolation("join was unexpectedly rejected: " + response);
                 return;
@@ -132,17 +132,17 @@ final class ChaosWriteOperations {
             recorder.tokenHistories.add(
                     token.key(),
                     RecordedOperation.of(
-                            requestId, invoked, returned, new SequentialTokenModel.Use(requestId), tokenResponse));
+                            requestId, invoked, returned, new TokenLinearizabilityModel.Use(requestId), tokenResponse));
             boolean addressTaken = response.problemType().equals("address-taken");
-            boolean joined = tokenResponse instanceof SequentialTokenModel.Ok;
+            boolean joined = tokenResponse instanceof TokenLinearizabilityModel.Ok;
             if (joined) {
                 recorder.nodeHistories.add(requestId, RecordedOperation.of("join", invoked, returned, JOIN, OK));
             }
             String fixedAddress = token.address();
             if (fixedAddress != null && (joined || addressTaken)) {
-                var acquire = new SequentialIpamModel.Acquire(requestId);
-                SequentialIpamModel.Response result =
-                        addressTaken ? new SequentialIpamModel.Rejection() : new SequentialIpamModel.Ok();
+                var acquire = new IpamLinearizabilityModel.Acquire(requestId);
+                IpamLinearizabilityModel.Response result =
+                        addressTaken ? new IpamLinearizabilityModel.Rejection() : new IpamLinearizabilityModel.Ok();
                 recorder.addressHistories.add(
                         fixedAddress, RecordedOperation.of("join", invoked, returned, acquire, result));
             }
@@ -162,15 +162,15 @@ final class ChaosWriteOperations {
             recorder.recordJoin(new AdmittedNode(requestId, id, address, token));
         }
 
-        private static SequentialTokenModel.@Nullable Response tokenResponse(ApiResponse response) {
+        private static TokenLinearizabilityModel.@Nullable Response tokenResponse(ApiResponse response) {
             if (response.ok() || isNodeRemoved(response)) {
-                return new SequentialTokenModel.Ok();
+                return new TokenLinearizabilityModel.Ok();
             }
             return switch (response.problemType()) {
-                case "token-used-up" -> new SequentialTokenModel.TokenExhausted();
-                case "token-revoked" -> new SequentialTokenModel.TokenRevoked();
-                case "token-unknown" -> new SequentialTokenModel.TokenNotFound();
-                case "address-taken" -> new SequentialTokenModel.OtherRejection();
+                case "token-used-up" -> new TokenLinearizabilityModel.TokenExhausted();
+                case "token-revoked" -> new TokenLinearizabilityModel.TokenRevoked();
+                case "token-unknown" -> new TokenLinearizabilityModel.TokenNotFound();
+                case "address-taken" -> new TokenLinearizabilityModel.OtherRejection();
                 default -> null;
             };
         }
@@ -179,12 +179,13 @@ final class ChaosWriteOperations {
         public void recordIndeterminate(ChaosHistoryRecorder recorder, long invoked) {
             recorder.tokenHistories.add(
                     token.key(),
-                    RecordedOperation.indeterminate(requestId, invoked, new SequentialTokenModel.Use(requestId)));
+                    RecordedOperation.indeterminate(requestId, invoked, new TokenLinearizabilityModel.Use(requestId)));
             recorder.nodeHistories.add(requestId, RecordedOperation.indeterminate("join", invoked, JOIN));
             if (token.address() != null) {
                 recorder.addressHistories.add(
                         token.address(),
-                        RecordedOperation.indeterminate("join", invoked, new SequentialIpamModel.Acquire(requestId)));
+                        RecordedOperation.indeterminate(
+                                "join", invoked, new IpamLinearizabilityModel.Acquire(requestId)));
             }
         }
     }
@@ -206,22 +207,23 @@ final class ChaosWriteOperations {
                 recorder.recordViolation("token revocation was unexpectedly rejected: " + response);
                 return;
             }
-            SequentialTokenModel.Response result =
-                    response.ok() ? new SequentialTokenModel.Ok() : new SequentialTokenModel.TokenNotFound();
+            TokenLinearizabilityModel.Response result =
+                    response.ok() ? new TokenLinearizabilityModel.Ok() : new TokenLinearizabilityModel.TokenNotFound();
             recorder.tokenHistories.add(
                     token.key(),
-                    RecordedOperation.of("revoke", invoked, returned, new SequentialTokenModel.Revoke(), result));
+                    RecordedOperation.of("revoke", invoked, returned, new TokenLinearizabilityModel.Revoke(), result));
         }
 
         @Override
         public void recordIndeterminate(ChaosHistoryRecorder recorder, long invoked) {
             recorder.tokenHistories.add(
-                    token.key(), RecordedOperation.indeterminate("revoke", invoked, new SequentialTokenModel.Revoke()));
+                    token.key(),
+                    RecordedOperation.indeterminate("revoke", invoked, new TokenLinearizabilityModel.Revoke()));
         }
     }
 
     /** Quarantines, releases or removes a node. */
-    record ChangeNode(String requestId, AdmittedNode node, SequentialNodeModel.Request action)
+    record ChangeNode(String requestId, AdmittedNode node, NodeLinearizabilityModel.Request action)
             implements ChaosWriteOperation {
         @Override
         public ApiRequest request() {
@@ -256,7 +258,7 @@ final class ChaosWriteOperations {
                         node.name(), RecordedOperation.of(action.name(), invoked, returned, READ, NOT_FOUND));
                 return;
             }
-            SequentialNodeModel.Response outcome = outcome(response);
+            NodeLinearizabilityModel.Response outcome = outcome(response);
             if (outcome == null) {
                 recorder.recordViolation("node change was unexpectedly rejected: " + response);
                 return;
@@ -265,20 +267,20 @@ final class ChaosWriteOperations {
                     node.name(), RecordedOperation.of(action.name(), invoked, returned, action, outcome));
             String address = node.token().address();
             if (action == REMOVE && outcome == OK && address != null) {
-                var release = new SequentialIpamModel.Release(node.name());
+                var release = new IpamLinearizabilityModel.Release(node.name());
                 recorder.addressHistories.add(
                         address,
-                        RecordedOperation.of("remove", invoked, returned, release, new SequentialIpamModel.Ok()));
+                        RecordedOperation.of("remove", invoked, returned, release, new IpamLinearizabilityModel.Ok()));
             }
         }
 
-        private static SequentialNodeModel.@Nullable Response outcome(ApiResponse response) {
+        private static NodeLinearizabilityModel.@Nullable Response outcome(ApiResponse response) {
             if (response.ok()) {
                 return OK;
             }
             return switch (response.problemType()) {
                 case "node-unknown" -> NOT_FOUND;
-                case "node-wrong-state" -> SequentialNodeModel.Response.WRONG_STATE;
+                case "node-wrong-state" -> NodeLinearizabilityModel.Response.WRONG_STATE;
                 default -> null;
             };
         }
@@ -290,7 +292,7 @@ final class ChaosWriteOperations {
                 recorder.addressHistories.add(
                         node.token().address(),
                         RecordedOperation.indeterminate(
-                                "remove", invoked, new SequentialIpamModel.Release(node.name())));
+                                "remove", invoked, new IpamLinearizabilityModel.Release(node.name())));
             }
         }
     }

@@ -4,8 +4,8 @@ import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.CreatedToken;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.RestClient;
+import io.wgfabric.simulation.history.IpamLinearizabilityModel;
 import io.wgfabric.simulation.history.RecordedOperation;
-import io.wgfabric.simulation.history.SequentialIpamModel;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -88,10 +88,10 @@ final class FinalStateChecker {
         Set<String> fixedAddresses = new HashSet<>();
         recorder.tokens.values().forEach(token -> {
             if (token.address() != null && fixedAddresses.add(token.address())) {
-                var holder = new SequentialIpamModel.CurrentHolder(namesByAddress.get(token.address()));
+                var holder = new IpamLinearizabilityModel.CurrentHolder(namesByAddress.get(token.address()));
                 recorder.addressHistories.add(
                         token.address(),
-                        RecordedOperation.of("look", invoked, returned, new SequentialIpamModel.Read(), holder));
+                        RecordedOperation.of("look", invoked, returned, new IpamLinearizabilityModel.Read(), holder));
             }
         });
     }

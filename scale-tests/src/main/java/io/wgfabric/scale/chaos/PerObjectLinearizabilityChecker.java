@@ -1,10 +1,10 @@
 package io.wgfabric.scale.chaos;
 
 import io.wgfabric.simulation.history.LinearizabilityChecker;
+import io.wgfabric.simulation.history.LinearizabilityModel;
 import io.wgfabric.simulation.history.LinearizabilityResult;
 import io.wgfabric.simulation.history.OperationHistory;
 import io.wgfabric.simulation.history.RecordedOperation;
-import io.wgfabric.simulation.history.SequentialModel;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,10 +23,10 @@ final class PerObjectLinearizabilityChecker<S, I, O> {
     private static final long MAX_MODEL_STEPS = 2_000_000;
 
     private final String kind;
-    private final SequentialModel<S, I, O> model;
+    private final LinearizabilityModel<S, I, O> model;
     private final Map<String, OperationHistory<I, O>> histories = new ConcurrentHashMap<>();
 
-    PerObjectLinearizabilityChecker(String kind, SequentialModel<S, I, O> model) {
+    PerObjectLinearizabilityChecker(String kind, LinearizabilityModel<S, I, O> model) {
         this.kind = kind;
         this.model = model;
     }

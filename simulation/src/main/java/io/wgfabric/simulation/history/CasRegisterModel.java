@@ -1,11 +1,12 @@
 package io.wgfabric.simulation.history;
 
-import static io.wgfabric.simulation.history.SequentialModel.matches;
+import static io.wgfabric.simulation.history.LinearizabilityModel.matches;
 
 import org.jspecify.annotations.Nullable;
 
 /** A sequential model of a register that supports read, write and compare-and-set. */
-final class CasRegisterModel implements SequentialModel<Long, CasRegisterModel.Request, CasRegisterModel.Response> {
+final class CasRegisterModel
+        implements LinearizabilityModel<Long, CasRegisterModel.Request, CasRegisterModel.Response> {
 
     public sealed interface Request {}
 

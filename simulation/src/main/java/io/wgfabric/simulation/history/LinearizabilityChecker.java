@@ -71,12 +71,12 @@ public final class LinearizabilityChecker<S, I, O> {
 
     private record CacheKey<S>(BitSet linearized, S state) {}
 
-    private final SequentialModel<S, I, O> model;
+    private final LinearizabilityModel<S, I, O> model;
     private final List<RecordedOperation<I, O>> operations;
     private final Event head;
     private final int completedCount;
 
-    private LinearizabilityChecker(SequentialModel<S, I, O> model, List<RecordedOperation<I, O>> history) {
+    private LinearizabilityChecker(LinearizabilityModel<S, I, O> model, List<RecordedOperation<I, O>> history) {
         this.model = model;
         operations = history.stream()
                 .sorted(Comparator.comparingLong(RecordedOperation::invoked))
@@ -89,7 +89,7 @@ public final class LinearizabilityChecker<S, I, O> {
 
     /** Checks whether a history is linearizable, in at most {@code budget} model steps. */
     public static <S, I, O> LinearizabilityResult<I, O> check(
-            SequentialModel<S, I, O> model, List<? extends RecordedOperation<I, O>> history, long budget) {
+            LinearizabilityModel<S, I, O> model, List<? extends RecordedOperation<I, O>> history, long budget) {
         return new LinearizabilityChecker<>(model, List.copyOf(history)).search(budget);
     }
 
@@ -98,7 +98,7 @@ public final class LinearizabilityChecker<S, I, O> {
      * budget.
      */
     public static <S, I, O, K> Map<K, LinearizabilityResult<I, O>> checkPerKey(
-            SequentialModel<S, I, O> model,
+            LinearizabilityModel<S, I, O> model,
             OperationHistory<I, O> history,
             Function<? super I, ? extends K> key,
             long budget) {

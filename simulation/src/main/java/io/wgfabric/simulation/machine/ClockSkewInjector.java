@@ -29,7 +29,7 @@ public final class ClockSkewInjector {
         }
     }
 
-    /** Makes the machine's main process load libfaketime, if available, the next time it starts. */
+    /** Makes the machine's process under test load libfaketime, if available, the next time it starts. */
     public static void install(LocalTestHost machine) {
         setOffset(machine, 0);
         // Stale shared memory of a killed process would prevent a new process with the same PID from starting.

@@ -39,12 +39,12 @@ public class LocalTestHost extends TestHost {
         return disk;
     }
 
-    /** Returns the node's data directory. The main process creates it at the path in {@code FABRIC_DATA}. */
+    /** Returns the node's data directory. The process under test creates it at the path in {@code FABRIC_DATA}. */
     public final Path dataDirectory() {
         return disk.resolve("data");
     }
 
-    /** Returns the log file, which accumulates the output of the main process across restarts. */
+    /** Returns the log file, which accumulates the output of the process under test across restarts. */
     public final Path logFile() {
         return network.logDirectory().resolve(name() + ".log");
     }
@@ -55,7 +55,8 @@ public class LocalTestHost extends TestHost {
     }
 
     /**
-     * Sets a wrapper command for starting the main process. The wrapper runs on every start and must exec that process.
+     * Sets a wrapper command for starting the process under test. The wrapper runs on every start and must exec that
+     * process.
      */
     public final void setWrapper(List<String> command) {
         wrapper = List.copyOf(command);
@@ -109,7 +110,7 @@ public class LocalTestHost extends TestHost {
         TestFileUtils.append(logFile(), "#### " + Instant.now() + " " + message + "\n");
     }
 
-    /** Returns the most recently started main process. */
+    /** Returns the most recently started process under test. */
     public final Process process() {
         return Objects.requireNonNull(process, "main process was never started");
     }
@@ -160,7 +161,7 @@ public class LocalTestHost extends TestHost {
         signal("CONT");
     }
 
-    /** Returns whether the main process is running and not paused. */
+    /** Returns whether the process under test is running and not paused. */
     public final boolean isActive() {
         return isRunning() && !paused;
     }

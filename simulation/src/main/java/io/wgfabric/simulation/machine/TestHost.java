@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A host in a test network, with an address, a disk and one main process. Methods block and throw {@link
+ * A host in a test network, with an address, a disk and one process under test. Methods block and throw {@link
  * TestClusterException} on failure. They are thread-safe, but inject only one fault at a time.
  */
 public abstract class TestHost {
@@ -42,22 +42,22 @@ public abstract class TestHost {
     /** Starts the program under test on this machine. Keeps files from earlier runs. Does not wait for readiness. */
     public abstract void start(Map<String, String> environment, List<String> arguments);
 
-    /** Returns the exit status of the main process. Empty while it is running, and 0 before the first start. */
+    /** Returns the exit status of the process under test. Empty while it is running, and 0 before the first start. */
     public abstract OptionalInt exitStatus();
 
-    /** Returns the PID of the main process, as seen inside the machine. */
+    /** Returns the PID of the process under test, as seen inside the machine. */
     public abstract long pid();
 
-    /** Returns the output of the main process since it was last started. */
+    /** Returns the output of the process under test since it was last started. */
     public abstract String output();
 
     /** Returns the contents of a file, or an empty string if it does not exist. */
     public abstract String readFile(String file);
 
-    /** Kills the main process with SIGKILL and waits for it to exit. */
+    /** Kills the process under test with SIGKILL and waits for it to exit. */
     public abstract void kill();
 
-    /** Freezes the main process to simulate a hang. Connections stay open. */
+    /** Freezes the process under test to simulate a hang. Connections stay open. */
     public abstract void pause();
 
     public abstract void unpause();
@@ -74,7 +74,7 @@ public abstract class TestHost {
         return exitStatus().isEmpty();
     }
 
-    /** Waits for the main process to exit and returns its exit status. */
+    /** Waits for the process under test to exit and returns its exit status. */
     public final int awaitExit() {
         Await.until("the main process of " + name + " to exit", () -> !isRunning());
         return exitStatus().orElseThrow();

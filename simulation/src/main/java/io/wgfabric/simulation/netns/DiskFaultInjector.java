@@ -13,9 +13,9 @@ import java.util.List;
  */
 public final class DiskFaultInjector {
     /**
-     * A script that mounts the disk and then execs the main process. It retries because the kernel may still hold the
-     * disk after the previous process exits. It mounts read-write first because a failed file system must replay its
-     * journal, which a read-only loop device prevents.
+     * A script that mounts the disk and then execs the process under test. It retries because the kernel may still hold
+     * the disk after the previous process exits. It mounts read-write first because a failed file system must replay
+     * its journal, which a read-only loop device prevents.
      */
     private static final String MOUNT_SCRIPT =
             "n=0; until mount -o loop,errors=remount-ro \"$1\" \"$2\"; do n=$((n + 1)); [ $n -lt 100 ] || exit 9;"
@@ -27,7 +27,9 @@ public final class DiskFaultInjector {
         return host.disk() + ".img";
     }
 
-    /** Creates an empty 24 MiB disk with no blocks reserved for root. Call this before starting the main process. */
+    /**
+     * Creates an empty 24 MiB disk with no blocks reserved for root. Call this before starting the process under test.
+     */
     public static void createDisk(NamespaceTestHost host) {
         host.sh("truncate -s 24M $1; mkfs.ext4 -q -m 0 $1", image(host));
         setWritable(host, true);

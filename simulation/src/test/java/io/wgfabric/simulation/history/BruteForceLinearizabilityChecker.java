@@ -7,12 +7,13 @@ import java.util.List;
 final class BruteForceLinearizabilityChecker {
     private BruteForceLinearizabilityChecker() {}
 
-    static <S, I, O> boolean isLinearizable(SequentialModel<S, I, O> model, List<RecordedOperation<I, O>> history) {
+    static <S, I, O> boolean isLinearizable(
+            LinearizabilityModel<S, I, O> model, List<RecordedOperation<I, O>> history) {
         return search(model, model.initial(), history);
     }
 
     private static <S, I, O> boolean search(
-            SequentialModel<S, I, O> model, S state, List<RecordedOperation<I, O>> remaining) {
+            LinearizabilityModel<S, I, O> model, S state, List<RecordedOperation<I, O>> remaining) {
         if (remaining.stream().allMatch(RecordedOperation::isIndeterminate)) {
             return true;
         }

@@ -208,7 +208,7 @@ final class LinearizabilityCheckerTest {
         history.add(RecordedOperation.of("a", 0, 1, Map.entry("x", new Write(1)), new WriteResult(true)));
         history.add(RecordedOperation.of("a", 2, 3, Map.entry("y", new Read()), new ReadResult(0)));
         history.add(RecordedOperation.of("b", 4, 5, Map.entry("x", new Read()), new ReadResult(0)));
-        SequentialModel<Long, Map.Entry<String, Request>, Response> model = new SequentialModel<>() {
+        LinearizabilityModel<Long, Map.Entry<String, Request>, Response> model = new LinearizabilityModel<>() {
             private final CasRegisterModel register = new CasRegisterModel();
 
             @Override

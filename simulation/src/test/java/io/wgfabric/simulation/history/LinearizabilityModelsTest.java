@@ -2,22 +2,22 @@ package io.wgfabric.simulation.history;
 
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import io.wgfabric.simulation.history.IpamLinearizabilityModel.Acquire;
+import io.wgfabric.simulation.history.IpamLinearizabilityModel.CurrentHolder;
+import io.wgfabric.simulation.history.IpamLinearizabilityModel.Rejection;
+import io.wgfabric.simulation.history.IpamLinearizabilityModel.Release;
 import io.wgfabric.simulation.history.LinearizabilityResult.Linearizable;
 import io.wgfabric.simulation.history.LinearizabilityResult.NotLinearizable;
-import io.wgfabric.simulation.history.SequentialIpamModel.Acquire;
-import io.wgfabric.simulation.history.SequentialIpamModel.CurrentHolder;
-import io.wgfabric.simulation.history.SequentialIpamModel.Rejection;
-import io.wgfabric.simulation.history.SequentialIpamModel.Release;
-import io.wgfabric.simulation.history.SequentialNodeModel.Request;
-import io.wgfabric.simulation.history.SequentialNodeModel.Response;
-import io.wgfabric.simulation.history.SequentialTokenModel.Create;
-import io.wgfabric.simulation.history.SequentialTokenModel.OtherRejection;
-import io.wgfabric.simulation.history.SequentialTokenModel.Read;
-import io.wgfabric.simulation.history.SequentialTokenModel.ReadResult;
-import io.wgfabric.simulation.history.SequentialTokenModel.Revoke;
-import io.wgfabric.simulation.history.SequentialTokenModel.TokenExhausted;
-import io.wgfabric.simulation.history.SequentialTokenModel.TokenRevoked;
-import io.wgfabric.simulation.history.SequentialTokenModel.Use;
+import io.wgfabric.simulation.history.NodeLinearizabilityModel.Request;
+import io.wgfabric.simulation.history.NodeLinearizabilityModel.Response;
+import io.wgfabric.simulation.history.TokenLinearizabilityModel.Create;
+import io.wgfabric.simulation.history.TokenLinearizabilityModel.OtherRejection;
+import io.wgfabric.simulation.history.TokenLinearizabilityModel.Read;
+import io.wgfabric.simulation.history.TokenLinearizabilityModel.ReadResult;
+import io.wgfabric.simulation.history.TokenLinearizabilityModel.Revoke;
+import io.wgfabric.simulation.history.TokenLinearizabilityModel.TokenExhausted;
+import io.wgfabric.simulation.history.TokenLinearizabilityModel.TokenRevoked;
+import io.wgfabric.simulation.history.TokenLinearizabilityModel.Use;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -28,10 +28,10 @@ import org.junit.jupiter.api.Test;
 final class LinearizabilityModelsTest {
     private static final long BUDGET = 100_000;
 
-    private static final SequentialTokenModel.Response OK = new SequentialTokenModel.Ok();
-    private static final SequentialTokenModel TOKEN = new SequentialTokenModel();
-    private static final SequentialIpamModel LEASE = new SequentialIpamModel();
-    private static final SequentialNodeModel NODE = new SequentialNodeModel();
+    private static final TokenLinearizabilityModel.Response OK = new TokenLinearizabilityModel.Ok();
+    private static final TokenLinearizabilityModel TOKEN = new TokenLinearizabilityModel();
+    private static final IpamLinearizabilityModel LEASE = new IpamLinearizabilityModel();
+    private static final NodeLinearizabilityModel NODE = new NodeLinearizabilityModel();
 
     private static <I, O> RecordedOperation<I, O> op(long invoked, long returned, I request, O response) {
         return RecordedOperation.of("p" + invoked, invoked, returned, request, response);
@@ -39,13 +39,15 @@ final class LinearizabilityModelsTest {
 
     @SafeVarargs
     @SuppressWarnings("varargs")
-    private static <S, I, O> void assertAccepts(SequentialModel<S, I, O> model, RecordedOperation<I, O>... history) {
+    private static <S, I, O> void assertAccepts(
+            LinearizabilityModel<S, I, O> model, RecordedOperation<I, O>... history) {
         assertInstanceOf(Linearizable.class, LinearizabilityChecker.check(model, List.of(history), BUDGET));
     }
 
     @SafeVarargs
     @SuppressWarnings("varargs")
-    private static <S, I, O> void assertRejects(SequentialModel<S, I, O> model, RecordedOperation<I, O>... history) {
+    private static <S, I, O> void assertRejects(
+            LinearizabilityModel<S, I, O> model, RecordedOperation<I, O>... history) {
         assertInstanceOf(NotLinearizable.class, LinearizabilityChecker.check(model, List.of(history), BUDGET));
     }
 
@@ -118,7 +120,7 @@ final class LinearizabilityModelsTest {
 
     @Test
     void indeterminateTokenUseCountsAtMostOnce() {
-        RecordedOperation<SequentialTokenModel.Request, SequentialTokenModel.Response> timedOutUse =
+        RecordedOperation<TokenLinearizabilityModel.Request, TokenLinearizabilityModel.Response> timedOutUse =
                 RecordedOperation.indeterminate("p", 2, new Use("a"));
         assertAccepts(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(0, false)));
         assertAccepts(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(1, false)));
@@ -139,28 +141,28 @@ final class LinearizabilityModelsTest {
     void addressHasAtMostOneHolder() {
         assertAccepts(
                 LEASE,
-                op(0, 10, new Acquire("a"), new SequentialIpamModel.Ok()),
+                op(0, 10, new Acquire("a"), new IpamLinearizabilityModel.Ok()),
                 op(0, 10, new Acquire("b"), new Rejection()),
-                op(11, 12, new SequentialIpamModel.Read(), new CurrentHolder("a")));
+                op(11, 12, new IpamLinearizabilityModel.Read(), new CurrentHolder("a")));
         assertRejects(
                 LEASE,
-                op(0, 10, new Acquire("a"), new SequentialIpamModel.Ok()),
-                op(0, 10, new Acquire("b"), new SequentialIpamModel.Ok()));
+                op(0, 10, new Acquire("a"), new IpamLinearizabilityModel.Ok()),
+                op(0, 10, new Acquire("b"), new IpamLinearizabilityModel.Ok()));
     }
 
     @Test
     void releasedAddressEntersCooldown() {
         assertAccepts(
                 LEASE,
-                op(0, 1, new Acquire("a"), new SequentialIpamModel.Ok()),
-                op(2, 3, new Release("a"), new SequentialIpamModel.Ok()),
+                op(0, 1, new Acquire("a"), new IpamLinearizabilityModel.Ok()),
+                op(2, 3, new Release("a"), new IpamLinearizabilityModel.Ok()),
                 op(4, 5, new Acquire("b"), new Rejection()),
-                op(6, 7, new SequentialIpamModel.Read(), new CurrentHolder(null)));
+                op(6, 7, new IpamLinearizabilityModel.Read(), new CurrentHolder(null)));
         assertRejects(
                 LEASE,
-                op(0, 1, new Acquire("a"), new SequentialIpamModel.Ok()),
-                op(2, 3, new Release("a"), new SequentialIpamModel.Ok()),
-                op(4, 5, new Acquire("b"), new SequentialIpamModel.Ok()));
+                op(0, 1, new Acquire("a"), new IpamLinearizabilityModel.Ok()),
+                op(2, 3, new Release("a"), new IpamLinearizabilityModel.Ok()),
+                op(4, 5, new Acquire("b"), new IpamLinearizabilityModel.Ok()));
     }
 
     @Test
@@ -189,7 +191,7 @@ final class LinearizabilityModelsTest {
 
     @Test
     void sameRequestIdYieldsSameResponse() {
-        SequentialModel<String, String, String> model = new SequentialIdempotencyModel();
+        LinearizabilityModel<String, String, String> model = new IdempotencyLinearizabilityModel();
         RecordedOperation<String, String> first = RecordedOperation.of("a", 0, 10, "r", "done");
         assertAccepts(
                 model,

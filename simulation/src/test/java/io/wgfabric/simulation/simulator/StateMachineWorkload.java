@@ -51,7 +51,7 @@ final class StateMachineWorkload {
     }
 
     final StateMachineInvariantChecker checker;
-    private final CommandGenerator generator = new CommandGenerator();
+    private final RandomStateCommandGenerator generator = new RandomStateCommandGenerator();
     final AgentSimulator agents = new AgentSimulator(this);
     private final Map<ByteBuffer, DecodedCommand> decodeCache = new HashMap<>();
     private final Map<String, List<ClientRequest>> inFlight = new HashMap<>();
@@ -64,8 +64,8 @@ final class StateMachineWorkload {
 
     StateMachineWorkload(InstantSource trueTime, BooleanSupplier hadSingleVoter) {
         checker = new StateMachineInvariantChecker(trueTime, hadSingleVoter);
-        bootstrapRequest =
-                new ClientRequest(CommandGenerator.SYSTEM, new RequestId("founding"), CommandGenerator.bootstrap());
+        bootstrapRequest = new ClientRequest(
+                RandomStateCommandGenerator.SYSTEM, new RequestId("founding"), RandomStateCommandGenerator.bootstrap());
     }
 
     /**
@@ -129,12 +129,12 @@ final class StateMachineWorkload {
             return bootstrapRequest;
         }
         if (cluster.level() < FeatureLevels.LATEST) {
-            return newRequest(CommandGenerator.SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
+            return newRequest(RandomStateCommandGenerator.SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         }
         if (!completed.isEmpty() && random.nextInt(8) == 0) {
             return completed.get(random.nextInt(completed.size())); // retry as if the response had been lost
         }
-        CommandGenerator.GeneratedCommand generated = generator.next(checker.latestState(), random);
+        RandomStateCommandGenerator.GeneratedCommand generated = generator.next(checker.latestState(), random);
         return newRequest(generated.actor(), generated.command());
     }
 

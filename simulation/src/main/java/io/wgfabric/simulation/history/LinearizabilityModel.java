@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <S> the state type, which must be immutable and implement {@code equals} and {@code hashCode}
  */
-public interface SequentialModel<S, I, O> {
+public interface LinearizabilityModel<S, I, O> {
 
     S initial();
 

@@ -18,10 +18,10 @@ import java.util.List;
 import java.util.Set;
 
 /** Handles the creation of tenants. A tenant has no state of its own: it consists of a tag and an ACL rule. */
-public final class TenantHandler {
+public final class TenantIsolationHandler {
     public static final String TAG_PREFIX = "tenant:";
 
-    private TenantHandler() {}
+    private TenantIsolationHandler() {}
 
     /** Returns whether a tenant with this tag exists. A tenant is an isolated group of nodes. */
     public static boolean hasTenant(Cluster cluster, String tag) {

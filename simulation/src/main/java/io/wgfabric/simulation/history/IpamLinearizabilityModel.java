@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.history;
 
-import static io.wgfabric.simulation.history.SequentialModel.matches;
+import static io.wgfabric.simulation.history.LinearizabilityModel.matches;
 
 import org.jspecify.annotations.Nullable;
 
@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
  * A linearizability model of one IP address lease. At most one node holds the address, and a released address is not
  * reused.
  */
-public final class SequentialIpamModel
-        implements SequentialModel<
-                SequentialIpamModel.Lease, SequentialIpamModel.Request, SequentialIpamModel.Response> {
+public final class IpamLinearizabilityModel
+        implements LinearizabilityModel<
+                IpamLinearizabilityModel.Lease, IpamLinearizabilityModel.Request, IpamLinearizabilityModel.Response> {
 
     /**
      * The allocation state of one address. {@code holder} is the node that holds it, if any. {@code coolingDown} means

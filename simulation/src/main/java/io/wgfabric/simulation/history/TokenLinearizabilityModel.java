@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.history;
 
-import static io.wgfabric.simulation.history.SequentialModel.matches;
+import static io.wgfabric.simulation.history.LinearizabilityModel.matches;
 
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -10,9 +10,11 @@ import org.jspecify.annotations.Nullable;
  * A sequential model of a join token with a limited number of uses. A retry with the same request ID returns the
  * original response and does not consume another use.
  */
-public final class SequentialTokenModel
-        implements SequentialModel<
-                SequentialTokenModel.TokenState, SequentialTokenModel.Request, SequentialTokenModel.Response> {
+public final class TokenLinearizabilityModel
+        implements LinearizabilityModel<
+                TokenLinearizabilityModel.TokenState,
+                TokenLinearizabilityModel.Request,
+                TokenLinearizabilityModel.Response> {
 
     /**
      * The modeled state of a join token. It includes the response to each request ID. Before creation, {@code maxUses}

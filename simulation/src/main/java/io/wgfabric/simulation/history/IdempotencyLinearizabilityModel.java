@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * A linearizability model of idempotent requests. Every retry of a request ID returns the first response. The input is
  * the request ID. The state is the first response, or an empty string if there is none yet.
  */
-public final class SequentialIdempotencyModel implements SequentialModel<String, String, String> {
+public final class IdempotencyLinearizabilityModel implements LinearizabilityModel<String, String, String> {
     private static final String NONE = "";
 
     @Override

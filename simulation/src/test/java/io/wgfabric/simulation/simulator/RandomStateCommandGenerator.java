@@ -32,7 +32,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Generates random commands that are usually valid in the current state. Node IDs are never reused. */
-final class CommandGenerator {
+final class RandomStateCommandGenerator {
     static final Actor SYSTEM = Actor.system("world");
 
     private static final NodeEndpoints ENDPOINTS = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);

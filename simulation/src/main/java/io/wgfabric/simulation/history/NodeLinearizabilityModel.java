@@ -3,9 +3,9 @@ package io.wgfabric.simulation.history;
 import org.jspecify.annotations.Nullable;
 
 /** A sequential model of a node's lifecycle, in which removal is permanent. */
-public final class SequentialNodeModel
-        implements SequentialModel<
-                SequentialNodeModel.State, SequentialNodeModel.Request, SequentialNodeModel.Response> {
+public final class NodeLinearizabilityModel
+        implements LinearizabilityModel<
+                NodeLinearizabilityModel.State, NodeLinearizabilityModel.Request, NodeLinearizabilityModel.Response> {
 
     public enum State {
         ABSENT,
