@@ -3,7 +3,7 @@ package io.wgfabric.examples;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,7 +16,7 @@ final class FakeJoiningPeer {
     static IdentityStore join(Path directory, String name, String token) throws IOException {
         LocalNodeStore store = new LocalNodeStore(directory.resolve(name));
         var options = new JoinClient.JoinOptions(
-                token, Role.PEER, new NodeName(name), null, 51820, 51821, null, null, List.of());
+                token, NodeRole.PEER, new NodeName(name), null, 51820, 51821, null, null, List.of());
         JoinClient.join(store, options, line -> {});
         return store.identityStore();
     }

@@ -2,7 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
@@ -103,7 +103,7 @@ public final class CertificateRenewer {
                 || !now.isBefore(status.dueAt())
                 || CertificateRenewalPolicy.isNotYetValid(stored, now)
                 || isCaSwitchDue(now);
-        if (due && identity.role() == Role.PEER && !monotonicClock.instant().isBefore(nextAttempt)) {
+        if (due && identity.role() == NodeRole.PEER && !monotonicClock.instant().isBefore(nextAttempt)) {
             nextAttempt = monotonicClock.instant().plus(retryDelay(stored));
             try {
                 stored = renew(stored);

@@ -16,7 +16,7 @@ import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -213,7 +213,7 @@ final class DesiredTunnelStateFactory {
 
     private static List<Prefix> hubsAndManagers(Netmap netmap) {
         return netmap.members().stream()
-                .filter(member -> member.isHub() || member.role() == Role.MGMT)
+                .filter(member -> member.isHub() || member.role() == NodeRole.MGMT)
                 .flatMap(member -> member.addresses().stream())
                 .map(Address::toPrefix)
                 .toList();

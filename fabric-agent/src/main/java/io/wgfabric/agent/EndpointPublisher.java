@@ -9,7 +9,7 @@ import io.wgfabric.agent.system.LogMessageThrottle;
 import io.wgfabric.agent.underlay.EndpointDiscovery;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.underlay.UnderlayAddressFinder;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.node.NodeEndpoints;
@@ -111,7 +111,7 @@ final class EndpointPublisher {
      * @return whether discovery is unfinished and should continue after {@link #DISCOVERY_INTERVAL}
      */
     boolean publish(@Nullable Member self, boolean stunDue, Consumer<String> queryManager) throws IOException {
-        if (self == null || identity.role() != Role.PEER) {
+        if (self == null || identity.role() != NodeRole.PEER) {
             return false;
         }
         List<Address> localAddresses =

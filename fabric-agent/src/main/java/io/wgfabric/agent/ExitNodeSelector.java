@@ -6,7 +6,7 @@ import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.storage.IdentityStore;
@@ -24,7 +24,7 @@ public final class ExitNodeSelector {
      */
     public static Member select(LocalNodeStore store, String nameOrId) throws IOException {
         IdentityStore.Identity identity = store.identity();
-        if (identity.role() == Role.MGMT || identity.interfaceName() == null) {
+        if (identity.role() == NodeRole.MGMT || identity.interfaceName() == null) {
             throw new IOException("a manager cannot use an exit node because it must"
                     + " respond to requests over the underlay network");
         }

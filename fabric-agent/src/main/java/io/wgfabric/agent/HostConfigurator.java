@@ -8,7 +8,7 @@ import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.wireguard.RouteConfig;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.core.netmap.Netmap;
@@ -30,7 +30,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
     private static final Logger LOGGER = System.getLogger(HostConfigurator.class.getName());
 
     private final HostSettingsStore settings;
-    private final Role role;
+    private final NodeRole role;
     private final NftablesFirewall firewall = new NftablesFirewall();
     private final OverlayTrafficLeakGuard leakGuard;
     private final ForwardingConfigurator forwarding;
@@ -137,7 +137,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
     private ForwardingConfigurator.Config restrictToAdvertised(ForwardingConfigurator.Config requested)
             throws IOException {
         List<Prefix> advertised = new ArrayList<>(settings.advertisedRoutes());
-        if (role == Role.MGMT) {
+        if (role == NodeRole.MGMT) {
             advertised.addAll(requested.pools());
         }
         ForwardingConfigurator.Config allowed = requested.restrictTo(advertised);

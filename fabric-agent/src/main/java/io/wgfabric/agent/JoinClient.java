@@ -12,8 +12,8 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
@@ -61,7 +61,7 @@ public final class JoinClient {
      */
     public record JoinOptions(
             String token,
-            Role role,
+            NodeRole role,
             NodeName name,
             @Nullable String interfaceName,
             int mainPort,
@@ -72,7 +72,7 @@ public final class JoinClient {
         /** Creates join options without extra manager addresses. Only the managers listed in the token are used. */
         public JoinOptions(
                 String token,
-                Role role,
+                NodeRole role,
                 NodeName name,
                 @Nullable String interfaceName,
                 int mainPort,
@@ -120,7 +120,7 @@ public final class JoinClient {
         if (store.hasJoined()) {
             throw new IOException(
                     "data directory " + store.directory() + " already belongs to a joined node; "
-                            + (options.role() == Role.PEER
+                            + (options.role() == NodeRole.PEER
                                     ? "start it with 'fabric peer run', or run 'fabric peer leave' first"
                                     : "remove it from the cluster with 'fabric node remove', and use --data to choose another directory"));
         }
@@ -188,7 +188,7 @@ public final class JoinClient {
             throw new ControlPlaneException(400, Reason.TOKEN_MALFORMED.slug(), message);
         }
         if (token.role() != options.role()) {
-            String command = token.role() == Role.MGMT ? "fabric server join" : "fabric peer join";
+            String command = token.role() == NodeRole.MGMT ? "fabric server join" : "fabric peer join";
             String message = "token is for role " + token.role().text() + "; use it with '" + command + "'";
             throw new ControlPlaneException(403, Reason.TOKEN_WRONG_ROLE.slug(), message);
         }

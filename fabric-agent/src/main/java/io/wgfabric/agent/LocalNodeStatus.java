@@ -12,8 +12,8 @@ import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
@@ -51,7 +51,7 @@ public record LocalNodeStatus(
         ClusterId cluster,
         NodeId node,
         NodeName name,
-        Role role,
+        NodeRole role,
         List<Address> addresses,
         Revision revision,
         String interfaceName,
@@ -87,7 +87,7 @@ public record LocalNodeStatus(
     public record PeerStatus(
             NodeId node,
             NodeName name,
-            Role role,
+            NodeRole role,
             List<Address> addresses,
             InterfaceSlot plane,
             @Nullable NodeName via,

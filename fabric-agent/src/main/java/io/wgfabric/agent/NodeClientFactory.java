@@ -2,7 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.HttpClientPool;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
@@ -58,7 +58,7 @@ public final class NodeClientFactory {
         return new ClusterTrustManager(
                 store::trustedCas,
                 store.identity().cluster(),
-                node -> node.role() == Role.MGMT,
+                node -> node.role() == NodeRole.MGMT,
                 InstantSource.system());
     }
 }

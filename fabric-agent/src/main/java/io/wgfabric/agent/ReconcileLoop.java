@@ -21,7 +21,7 @@ import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.agent.wireguard.WireGuardChange.PeerChange;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -446,7 +446,7 @@ final class ReconcileLoop {
             Set<Integer> ports = gateway.tearDown();
             host.clear();
             applyLeakGuardAndRoutes(RouteConfig.empty(ports));
-            if (identity.role() == Role.PEER) {
+            if (identity.role() == NodeRole.PEER) {
                 store.erase();
             }
         } catch (NetworkConfigException | IOException e) {

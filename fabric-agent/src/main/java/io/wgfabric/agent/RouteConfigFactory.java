@@ -3,7 +3,7 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
@@ -100,7 +100,7 @@ final class RouteConfigFactory {
             endpoints.addAll(parseLiteral(manager).map(Set::of).orElse(resolved.getOrDefault(manager, Set.of())));
         }
         for (Member member : netmap.members()) {
-            if (member.role() == Role.MGMT && member.api() != null) {
+            if (member.role() == NodeRole.MGMT && member.api() != null) {
                 int port = port(member.api());
                 member.endpoints().addresses().forEach(address -> endpoints.add(new Endpoint(address, port)));
             }

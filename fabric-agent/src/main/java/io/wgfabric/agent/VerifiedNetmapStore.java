@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.TrustBundle;
@@ -117,7 +117,9 @@ public final class VerifiedNetmapStore {
      */
     private void updateTrustBundle(Netmap netmap) throws IOException {
         TrustBundle next = netmap.authorities() == null ? null : verifier.trustBundleAfter(netmap);
-        if (next != null && identityStore.identity().role() == Role.PEER && !next.equals(identityStore.trustBundle())) {
+        if (next != null
+                && identityStore.identity().role() == NodeRole.PEER
+                && !next.equals(identityStore.trustBundle())) {
             identityStore.saveTrustBundle(next);
         }
     }

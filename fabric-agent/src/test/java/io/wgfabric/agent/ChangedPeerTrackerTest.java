@@ -10,8 +10,8 @@ import io.wgfabric.agent.wireguard.InterfaceCounters;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -50,7 +50,7 @@ class ChangedPeerTrackerTest {
         return new Member(
                 NodeId.of(number),
                 new NodeName("n" + number),
-                number <= HUBS ? Role.MGMT : Role.PEER,
+                number <= HUBS ? NodeRole.MGMT : NodeRole.PEER,
                 List.of(Address.parse("10.9." + number / 256 + "." + number % 256)),
                 new NodePublicKeys(key(2 * number), key(2 * number + 1)),
                 new NodeEndpoints(List.of(Address.parse("198.18." + number / 256 + "." + number % 256)), 51820, 51821),

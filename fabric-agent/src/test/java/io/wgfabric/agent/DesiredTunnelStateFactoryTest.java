@@ -22,8 +22,8 @@ import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -72,10 +72,11 @@ class DesiredTunnelStateFactoryTest {
     }
 
     private Member hub() {
-        return node(2, "hub", Role.MGMT, otherKeys, null);
+        return node(2, "hub", NodeRole.MGMT, otherKeys, null);
     }
 
-    private static Member node(long id, String name, Role role, NodePublicKeys keys, @Nullable List<Prefix> routes) {
+    private static Member node(
+            long id, String name, NodeRole role, NodePublicKeys keys, @Nullable List<Prefix> routes) {
         List<Address> overlay = addresses("10.0.0." + id);
         NodeEndpoints endpoints = new NodeEndpoints(underlay(id), 51820, 51821);
         return new Member(
@@ -290,7 +291,7 @@ class DesiredTunnelStateFactoryTest {
         Prefix office = Prefix.parse("192.168.7.0/24");
         Prefix shared = Prefix.parse("192.168.8.0/24");
         Prefix nested = Prefix.parse("172.20.4.0/24");
-        Member router = node(2, "router", Role.PEER, otherKeys, List.of(office, shared, nested));
+        Member router = node(2, "router", NodeRole.PEER, otherKeys, List.of(office, shared, nested));
         List<Prefix> attached = List.of(shared, Prefix.parse("172.20.0.0/16"));
         LocalContext context = context(Map.of(router.id(), DIRECT), attached, null);
         DesiredWireGuardState network = DesiredTunnelStateFactory.of(netmap(self, router), self, ownKeys, context);
@@ -302,7 +303,7 @@ class DesiredTunnelStateFactoryTest {
 
     private static Member exitNode(long id) {
         List<Prefix> routes = prefixes("0.0.0.0/0", "192.168." + id + ".0/24");
-        return node(id, "exit-" + id, Role.PEER, WireGuardKeys.generate().publicKeys(), routes);
+        return node(id, "exit-" + id, NodeRole.PEER, WireGuardKeys.generate().publicKeys(), routes);
     }
 
     private static boolean hasDefaultRoute(DesiredPeer peer) {

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
@@ -36,7 +36,7 @@ class ExitNodeSelectorTest {
         NodePublicKeys keys = WireGuardKeys.generate().publicKeys();
         NodeEndpoints endpoints = new NodeEndpoints(addresses("192.0.2." + id), 51820, 51821);
         return new Member(
-                NodeId.of(id), name, Role.PEER, overlay, keys, endpoints, Instant.EPOCH, null, null, hub, routes);
+                NodeId.of(id), name, NodeRole.PEER, overlay, keys, endpoints, Instant.EPOCH, null, null, hub, routes);
     }
 
     private static Netmap netmap(Topology topology) {

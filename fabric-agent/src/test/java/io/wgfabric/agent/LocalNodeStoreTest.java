@@ -12,8 +12,8 @@ import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodePublicKeys;
@@ -63,9 +63,9 @@ class LocalNodeStoreTest {
         CertificateAuthority ca = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
         NodeId id = NodeId.of(1);
         var identity = new IdentityStore.Identity(
-                CLUSTER, id, new NodeName("a"), Role.PEER, List.of("192.0.2.1:7443"), "wgf0", 51820, 51821, null);
+                CLUSTER, id, new NodeName("a"), NodeRole.PEER, List.of("192.0.2.1:7443"), "wgf0", 51820, 51821, null);
         var certificate = Certificates.encode(
-                ca.issueNode(tls.getPublic(), new NodeIdentity(CLUSTER, Role.PEER, id), Instant.now()));
+                ca.issueNode(tls.getPublic(), new NodeIdentity(CLUSTER, NodeRole.PEER, id), Instant.now()));
         store.completeJoin(
                 identity, tls.getPrivate(), certificate, TrustBundle.of(ca.certificate()), SignedNetmap.of("a.b.c"));
     }

@@ -16,8 +16,8 @@ import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -66,9 +66,11 @@ class ReconcileLoopTest {
         members.add(member(1, store.createKeys()));
         KeyPair tls = KeyPairs.generateP256();
         store.completeJoin(
-                new IdentityStore.Identity(CLUSTER, SELF, new NodeName("n1"), Role.PEER, List.of(), null, 1, 2, null),
+                new IdentityStore.Identity(
+                        CLUSTER, SELF, new NodeName("n1"), NodeRole.PEER, List.of(), null, 1, 2, null),
                 tls.getPrivate(),
-                Certificates.encode(ca.issueNode(tls.getPublic(), new NodeIdentity(CLUSTER, Role.PEER, SELF), START)),
+                Certificates.encode(
+                        ca.issueNode(tls.getPublic(), new NodeIdentity(CLUSTER, NodeRole.PEER, SELF), START)),
                 TrustBundle.of(ca.certificate()),
                 null);
         FakeSystem system = new FakeSystem();

@@ -10,8 +10,8 @@ import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -62,7 +62,7 @@ public final class TestFixtures {
             @Nullable KeyRotation rotation) {
         NodeName name = new NodeName("n" + id);
         NodeEndpoints endpoints = new NodeEndpoints(underlay, 51820, 51821);
-        return new Member(NodeId.of(id), name, Role.PEER, overlay, keys, endpoints, joined, null, rotation);
+        return new Member(NodeId.of(id), name, NodeRole.PEER, overlay, keys, endpoints, joined, null, rotation);
     }
 
     public static Netmap netmapOf(long revision, List<Prefix> pools, List<Member> members) {

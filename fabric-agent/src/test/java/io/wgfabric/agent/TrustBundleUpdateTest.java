@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
@@ -58,10 +58,10 @@ class TrustBundleUpdateTest {
 
     @BeforeEach
     void join() throws IOException {
-        store = joined(temp.resolve("node"), Role.PEER);
+        store = joined(temp.resolve("node"), NodeRole.PEER);
     }
 
-    private LocalNodeStore joined(Path directory, Role role) throws IOException {
+    private LocalNodeStore joined(Path directory, NodeRole role) throws IOException {
         LocalNodeStore nodeStore = new LocalNodeStore(directory);
         nodeStore.createKeys();
         KeyPair tls = KeyPairs.generateP256();
@@ -152,7 +152,7 @@ class TrustBundleUpdateTest {
 
     @Test
     void netmapDoesNotChangeManagerTrustBundle() throws IOException {
-        LocalNodeStore manager = joined(temp.resolve("manager"), Role.MGMT);
+        LocalNodeStore manager = joined(temp.resolve("manager"), NodeRole.MGMT);
         netmapStore(manager).accept(netmap(1, oldCa, published, published));
         assertEquals(initial, manager.identityStore().trustBundle());
     }

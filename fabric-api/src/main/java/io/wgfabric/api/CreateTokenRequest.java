@@ -1,7 +1,7 @@
 package io.wgfabric.api;
 
 import io.wgfabric.api.common.ClusterLimits;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,7 +34,7 @@ public record CreateTokenRequest(
     /**
      * Returns a request for a join token that is valid immediately. It allows {@code uses} joins; 0 means unlimited.
      */
-    public static CreateTokenRequest of(Role role, Duration ttl, int uses) {
+    public static CreateTokenRequest of(NodeRole role, Duration ttl, int uses) {
         return new CreateTokenRequest(role.text(), ttl.toSeconds(), uses, null, null, null, null, null, null);
     }
 
@@ -52,7 +52,7 @@ public record CreateTokenRequest(
 
     /** Builds a join token request. Values are validated against {@link ClusterLimits} when the token is issued. */
     public static final class Builder {
-        private Role role = Role.PEER;
+        private NodeRole role = NodeRole.PEER;
         private @Nullable Long ttlSeconds;
         private @Nullable Integer uses;
         private @Nullable List<String> tags;
@@ -63,7 +63,7 @@ public record CreateTokenRequest(
 
         private Builder() {}
 
-        public Builder role(Role nodeRole) {
+        public Builder role(NodeRole nodeRole) {
             role = nodeRole;
             return this;
         }

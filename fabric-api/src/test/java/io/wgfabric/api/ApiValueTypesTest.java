@@ -9,8 +9,8 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -118,7 +118,7 @@ class ApiValueTypesTest {
                 TokenId::parse,
                 ClusterId::parse,
                 RequestId::parse,
-                Role::parse);
+                NodeRole::parse);
         for (Function<String, Object> parser : parsers) {
             try {
                 assertEquals(text, parser.apply(text).toString());
@@ -144,7 +144,7 @@ class ApiValueTypesTest {
     void interfaceSlotsRequireDistinctKeysAndPorts() {
         PublicKey key = PublicKey.parse("xTIBA5rboUvnH4htodjb6e697QjLERt1NAB4mZqp8Dg=");
         assertThrows(
-                IllegalArgumentException.class, () -> new NodePublicKeys(key, key).requireValidForAgent(Role.PEER));
+                IllegalArgumentException.class, () -> new NodePublicKeys(key, key).requireValidForAgent(NodeRole.PEER));
         assertThrows(IllegalArgumentException.class, () -> new NodeEndpoints(List.of(), 51820, 51820));
     }
 

@@ -5,7 +5,7 @@ import static java.util.stream.Collectors.joining;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
 import io.wgfabric.cli.logging.ConsoleLogging;
@@ -152,7 +152,15 @@ abstract class AgentCommand implements Callable<Integer> {
             int standbyPort = sparePort == null ? nextPort : sparePort;
             List<String> managers = managerOption.addressStrings();
             var options = new JoinClient.JoinOptions(
-                    token, Role.PEER, nodeName, interfaceName, wireguardPort, standbyPort, advertise, null, managers);
+                    token,
+                    NodeRole.PEER,
+                    nodeName,
+                    interfaceName,
+                    wireguardPort,
+                    standbyPort,
+                    advertise,
+                    null,
+                    managers);
             JoinResponse response = JoinClient.join(store, options, nodeOptions::progress);
             PrintWriter out = nodeOptions.out();
             out.print(joinMessage(response));

@@ -3,8 +3,8 @@ package io.wgfabric.cli;
 import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.Actor;
@@ -240,21 +240,21 @@ final class ServerCommand {
         }
 
         private static void printTokens(ManagerServer server, PrintWriter out) {
-            IssuedToken peer = issueToken(server, Role.PEER, 0);
-            IssuedToken manager = issueToken(server, Role.MGMT, ClusterLimits.MAX_MANAGERS - 1);
+            IssuedToken peer = issueToken(server, NodeRole.PEER, 0);
+            IssuedToken manager = issueToken(server, NodeRole.MGMT, ClusterLimits.MAX_MANAGERS - 1);
             out.println("To add a peer, use this token (unlimited uses, expires "
                     + peer.token().expires() + "):");
             out.println();
-            out.println("    " + TokenInfo.joinCommand(Role.PEER, peer.text()));
+            out.println("    " + TokenInfo.joinCommand(NodeRole.PEER, peer.text()));
             out.println();
             out.println("A cluster needs three managers to tolerate one failure."
                     + " To add a manager, use this token (" + manager.token().uses() + " uses, expires "
                     + manager.token().expires() + "):");
             out.println();
-            out.println("    " + TokenInfo.joinCommand(Role.MGMT, manager.text()));
+            out.println("    " + TokenInfo.joinCommand(NodeRole.MGMT, manager.text()));
         }
 
-        private static IssuedToken issueToken(ManagerServer server, Role role, int uses) {
+        private static IssuedToken issueToken(ManagerServer server, NodeRole role, int uses) {
             RequestId id = new RequestId(UUID.randomUUID().toString());
             CreateTokenRequest request = CreateTokenRequest.of(role, INITIAL_TOKEN_TTL, uses);
             return server.tokens()

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.LocalNodeStore;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
@@ -47,7 +47,7 @@ class AccessPolicyCommandTest extends ClusterTestBase {
 
     private void join(ManagerServer manager, String name) throws Exception {
         TestCluster.joinAsPeer(
-                new LocalNodeStore(root.resolve(name)), name, TestCluster.issueToken(manager, Role.PEER, 1));
+                new LocalNodeStore(root.resolve(name)), name, TestCluster.issueToken(manager, NodeRole.PEER, 1));
     }
 
     /**

@@ -12,8 +12,8 @@ import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Prefix;
@@ -77,7 +77,7 @@ class ApplyCommandTest extends ClusterTestBase {
         JoinClient.join(
                 store,
                 new JoinClient.JoinOptions(
-                        token, Role.PEER, new NodeName(name), null, 51_820, 51_821, "127.0.0.1", null));
+                        token, NodeRole.PEER, new NodeName(name), null, 51_820, 51_821, "127.0.0.1", null));
         List<Prefix> routes = Stream.of(advertised).map(Prefix::parse).toList();
         String path = "/v1/nodes/" + name + "/offered-routes";
         NodeClientFactory.of(store).call("PUT", path, new ApiRequests.SetRoutesRequest(routes), String.class);

@@ -8,8 +8,8 @@ import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
@@ -109,7 +109,7 @@ class IpamCommandTest {
                 ClusterId.of(1),
                 NodeId.of(1),
                 new NodeName("p1"),
-                Role.PEER,
+                NodeRole.PEER,
                 List.of(managerAddress),
                 new Revision(1),
                 "wgf0",

@@ -11,8 +11,8 @@ import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.logging.JsonLogFormatter;
 import io.wgfabric.core.codec.Json;
@@ -64,7 +64,7 @@ class JsonLoggingTest extends ClusterTestBase {
 
     private static JoinClient.JoinOptions joinParameters(String token, String name) {
         return new JoinClient.JoinOptions(
-                token, Role.PEER, new NodeName(name), null, 51_820, 51_821, "192.0.2.7", null);
+                token, NodeRole.PEER, new NodeName(name), null, 51_820, 51_821, "192.0.2.7", null);
     }
 
     @Test
@@ -94,7 +94,7 @@ class JsonLoggingTest extends ClusterTestBase {
     @Test
     void joinRequestIdMatchesAcrossAgentManagerAndAuditLogs() throws Exception {
         ManagerServer server = cluster.init("m1");
-        String token = TestCluster.issueToken(server, Role.PEER, 1);
+        String token = TestCluster.issueToken(server, NodeRole.PEER, 1);
         Level previousLevel = FABRIC_LOGGER.getLevel();
         FABRIC_LOGGER.setLevel(Level.INFO);
         FABRIC_LOGGER.addHandler(handler);

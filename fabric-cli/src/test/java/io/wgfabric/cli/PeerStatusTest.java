@@ -7,8 +7,8 @@ import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
@@ -28,7 +28,7 @@ class PeerStatusTest {
         return new LocalNodeStatus.PeerStatus(
                 NodeId.of(number),
                 new NodeName(name),
-                Role.PEER,
+                NodeRole.PEER,
                 List.of(Address.parse("100.64.0." + number)),
                 InterfaceSlot.MAIN,
                 via == null ? null : new NodeName(via),
@@ -45,7 +45,7 @@ class PeerStatusTest {
                 ClusterId.of(1),
                 NodeId.of(1),
                 new NodeName("p1"),
-                Role.PEER,
+                NodeRole.PEER,
                 List.of(),
                 new Revision(1),
                 "wgf0",

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.LocalNodeStore;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
@@ -34,7 +34,7 @@ class SigningKeyCommandTest extends ClusterTestBase {
     void retiringCaRequiresYesWhileNodesHaveOldCertificates() throws Exception {
         ManagerServer manager = cluster.init("m1");
         TestCluster.joinAsPeer(
-                new LocalNodeStore(root.resolve("p1")), "p1", TestCluster.issueToken(manager, Role.PEER, 1));
+                new LocalNodeStore(root.resolve("p1")), "p1", TestCluster.issueToken(manager, NodeRole.PEER, 1));
         await().atMost(TIMEOUT).until(() -> featureLevel(manager) >= 2);
         assertTrue(run("key", "list").out().lines().findFirst().orElseThrow().matches("KEY +STATE .* OUTDATED NODES"));
 

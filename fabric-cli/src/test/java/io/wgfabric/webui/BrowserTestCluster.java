@@ -5,7 +5,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.TunnelStatus;
@@ -55,7 +55,7 @@ final class BrowserTestCluster implements AutoCloseable {
         managers.add(ManagerServer.init(root.resolve("m1"), settings("m1"), POOLS, environment));
         for (int number = 2; number <= count; number++) {
             String name = "m" + number;
-            String token = TestCluster.issueToken(managers.get(0), Role.MGMT, 1);
+            String token = TestCluster.issueToken(managers.get(0), NodeRole.MGMT, 1);
             managers.add(ManagerServer.join(root.resolve(name), settings(name), token, environment));
         }
     }
@@ -138,7 +138,7 @@ final class BrowserTestCluster implements AutoCloseable {
     }
 
     String createToken(int uses) {
-        return TestCluster.issueToken(managers.get(0), Role.PEER, uses);
+        return TestCluster.issueToken(managers.get(0), NodeRole.PEER, uses);
     }
 
     @Override

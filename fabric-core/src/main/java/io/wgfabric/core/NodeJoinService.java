@@ -8,9 +8,9 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
@@ -234,7 +234,7 @@ public final class NodeJoinService {
                 : netmaps.atLeast(new StateVersion(view.stateVersion().epoch(), minRevision), view, id)
                         .orElseThrow()
                         .signed();
-        boolean manager = node.role() == Role.MGMT;
+        boolean manager = node.role() == NodeRole.MGMT;
         List<String> replication = manager
                 ? view.managers().stream()
                         .filter(other -> !other.id().equals(id))

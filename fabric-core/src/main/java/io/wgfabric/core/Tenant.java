@@ -4,8 +4,8 @@ import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.state.InternalCommand;
@@ -53,7 +53,7 @@ public final class Tenant {
      */
     public CompletionStage<TokenIssuer.IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
         List<String> tags = Objects.requireNonNullElse(spec.tags(), List.of());
-        if (!spec.role().equals(Role.PEER.text())) {
+        if (!spec.role().equals(NodeRole.PEER.text())) {
             throw new IllegalArgumentException("a tenant's join token can admit only peers; use the role 'peer'");
         }
         if (tags.stream().anyMatch(t -> t.startsWith(TenantIsolationHandler.TAG_PREFIX))) {

@@ -5,8 +5,8 @@ import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
@@ -101,9 +101,9 @@ public final class TokenIssuer {
                 spec.graceSeconds() == null ? null : positiveDuration("graceSeconds", spec.graceSeconds()));
     }
 
-    private static Role parseRole(@Nullable String role) {
+    private static NodeRole parseRole(@Nullable String role) {
         try {
-            return Role.parse(Objects.toString(role, ""));
+            return NodeRole.parse(Objects.toString(role, ""));
         } catch (IllegalArgumentException e) {
             throw invalid("field 'role': " + e.getMessage());
         }

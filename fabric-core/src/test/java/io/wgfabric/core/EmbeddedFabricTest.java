@@ -15,9 +15,9 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -66,7 +66,7 @@ class EmbeddedFabricTest {
     private int requests;
 
     private TokenIssuer.IssuedToken token(int uses) {
-        return issue("token" + requests++, CreateTokenRequest.of(Role.PEER, Duration.ofHours(1), uses));
+        return issue("token" + requests++, CreateTokenRequest.of(NodeRole.PEER, Duration.ofHours(1), uses));
     }
 
     private TokenIssuer.IssuedToken issue(String id, CreateTokenRequest request) {
@@ -87,7 +87,7 @@ class EmbeddedFabricTest {
         return new JoinRequest(
                 new RequestId(id),
                 token,
-                Role.PEER,
+                NodeRole.PEER,
                 new NodeName(name),
                 new NodePublicKeys(randomKey(), randomKey()),
                 new NodeEndpoints(List.of(), 51820, 51821),

@@ -15,8 +15,8 @@ import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
@@ -94,7 +94,7 @@ class NodeJoinPerformanceTest {
             .issue(
                     Actor.application("test"),
                     new RequestId("token"),
-                    CreateTokenRequest.of(Role.PEER, Duration.ofHours(1), 0))
+                    CreateTokenRequest.of(NodeRole.PEER, Duration.ofHours(1), 0))
             .toCompletableFuture()
             .join()
             .text();
@@ -124,7 +124,7 @@ class NodeJoinPerformanceTest {
         JoinRequest request = new JoinRequest(
                 new RequestId("join" + joined),
                 token,
-                Role.PEER,
+                NodeRole.PEER,
                 new NodeName("peer-" + joined),
                 new NodePublicKeys(key(2 * joined), key(2 * joined + 1)),
                 new NodeEndpoints(endpoints, 51820, 51821),

@@ -30,7 +30,7 @@ public final class StoppedNodeRaftLog implements Closeable {
     }
 
     /**
-     * Opens the log that {@link JGroupsLog} stored under this cluster name and member ID.
+     * Opens the log that {@link RaftReplicatedLog} stored under this cluster name and member ID.
      *
      * @throws IOException if the log is in use, is corrupt or belongs to another member
      */

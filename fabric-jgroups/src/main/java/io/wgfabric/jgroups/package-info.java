@@ -1,4 +1,4 @@
-/** The Raft log and its JGroups integration. The entry point is {@link io.wgfabric.jgroups.JGroupsLog}. */
+/** The Raft log and its JGroups integration. The entry point is {@link io.wgfabric.jgroups.RaftReplicatedLog}. */
 @NullMarked
 package io.wgfabric.jgroups;
 

@@ -13,9 +13,9 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
@@ -100,7 +100,7 @@ class ExactlyOnceForwardingTest {
 
     private static CompletableFuture<CommandOutcome> createToken(FabricStateReplica fabric, int index) {
         Command command = new InternalCommand.CreateToken(
-                TokenId.of(index), Role.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), null, false);
+                TokenId.of(index), NodeRole.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), null, false);
         return fabric.submit(SYSTEM, new RequestId("create-" + index), command).toCompletableFuture();
     }
 

@@ -85,7 +85,7 @@ class JGroupsRaftCompatibilityTest {
         }
     }
 
-    private record TestMember(JGroupsLog log, CounterStateMachine counters, RaftHandle handle) {
+    private record TestMember(RaftReplicatedLog log, CounterStateMachine counters, RaftHandle handle) {
         int increment(String name) throws Exception {
             byte[] bytes = name.getBytes(UTF_8);
             return ByteBuffer.wrap(handle.set(bytes, 0, bytes.length, 10, TimeUnit.SECONDS))
@@ -94,10 +94,10 @@ class JGroupsRaftCompatibilityTest {
     }
 
     private final LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("handle");
-    private final List<JGroupsLog> openLogs = new ArrayList<>();
+    private final List<RaftReplicatedLog> openLogs = new ArrayList<>();
 
     private TestMember prepare(Path directory, String id) {
-        JGroupsLog log = members.newLog(id, directory);
+        RaftReplicatedLog log = members.newLog(id, directory);
         openLogs.add(log);
         CounterStateMachine counters = new CounterStateMachine();
         return new TestMember(log, counters, new RaftHandle(log.channel(), counters));
@@ -111,7 +111,7 @@ class JGroupsRaftCompatibilityTest {
 
     @AfterEach
     void tearDown() {
-        openLogs.forEach(JGroupsLog::close);
+        openLogs.forEach(RaftReplicatedLog::close);
     }
 
     @Test
@@ -170,7 +170,7 @@ class JGroupsRaftCompatibilityTest {
         TestMember a = start(directory, "a");
         assertThrows(IllegalStateException.class, () -> new RaftHandle(a.log().channel(), new CounterStateMachine()));
         assertSame(a.counters(), a.handle().stateMachine());
-        JGroupsLog withoutStateMachine = members.newLog("b", directory);
+        RaftReplicatedLog withoutStateMachine = members.newLog("b", directory);
         openLogs.add(withoutStateMachine);
         assertThrows(NullPointerException.class, () -> withoutStateMachine.start());
     }

@@ -29,7 +29,7 @@ class LeaderFailoverTest {
         LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("killed");
         try (RaftMemberProcess a = members.startProcess("a", directory);
                 RaftMemberProcess b = members.startProcess("b", directory);
-                JGroupsLog log = members.newLog("c", directory)) {
+                RaftReplicatedLog log = members.newLog("c", directory)) {
             CommandRecordingReplica replica = new CommandRecordingReplica();
             log.start(replica);
             List<String> acknowledged = new ArrayList<>();
@@ -59,8 +59,8 @@ class LeaderFailoverTest {
     void pausedLeaderIsReplacedAndRejoinsWithoutDisruption(@TempDir Path directory) throws Exception {
         LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("paused");
         try (RaftMemberProcess a = members.startProcess("a", directory);
-                JGroupsLog b = members.newLog("b", directory);
-                JGroupsLog c = members.newLog("c", directory)) {
+                RaftReplicatedLog b = members.newLog("b", directory);
+                RaftReplicatedLog c = members.newLog("c", directory)) {
             CommandRecordingReplica replica = new CommandRecordingReplica();
             b.start(replica);
             c.start(new CommandRecordingReplica());
@@ -85,7 +85,7 @@ class LeaderFailoverTest {
         }
     }
 
-    private static boolean append(JGroupsLog log, String command, List<String> acknowledged) throws Exception {
+    private static boolean append(RaftReplicatedLog log, String command, List<String> acknowledged) throws Exception {
         try {
             log.append(command.getBytes(UTF_8), Duration.ofSeconds(5))
                     .toCompletableFuture()

@@ -13,8 +13,8 @@ public record LoopbackRaftClusterConfig(String cluster, List<InetSocketAddress> 
     }
 
     /** Returns the unstarted log of a member that runs in this JVM. */
-    public JGroupsLog newLog(String id, Path directory) {
-        JGroupsLog.Builder builder = builder(cluster, id, address(id), directory.resolve(id), addresses);
+    public RaftReplicatedLog newLog(String id, Path directory) {
+        RaftReplicatedLog.Builder builder = builder(cluster, id, address(id), directory.resolve(id), addresses);
         return (id.equals("a") ? builder.bootstrap() : builder).build();
     }
 
@@ -26,9 +26,9 @@ public record LoopbackRaftClusterConfig(String cluster, List<InetSocketAddress> 
         return addresses.get(id.charAt(0) - 'a');
     }
 
-    static JGroupsLog.Builder builder(
+    static RaftReplicatedLog.Builder builder(
             String cluster, String id, InetSocketAddress bind, Path directory, List<InetSocketAddress> addresses) {
-        return JGroupsLog.builder()
+        return RaftReplicatedLog.builder()
                 .cluster(cluster)
                 .self(id)
                 .bind(bind)

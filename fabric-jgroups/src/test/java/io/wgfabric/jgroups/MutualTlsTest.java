@@ -107,8 +107,11 @@ class MutualTlsTest {
 
     @Test
     void plaintextIsAllowedOnlyOnLoopback(@TempDir Path directory) {
-        JGroupsLog.Builder builder =
-                JGroupsLog.builder().cluster("x").self("a").directory(directory).members(List::of);
+        RaftReplicatedLog.Builder builder = RaftReplicatedLog.builder()
+                .cluster("x")
+                .self("a")
+                .directory(directory)
+                .members(List::of);
         builder.bind(TestPorts.allocate());
         assertThrows(ReplicatedLogException.class, builder::build);
         builder.plaintext().bind(new InetSocketAddress(1));

@@ -30,7 +30,7 @@ class QuorumLossTest {
         LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("majority");
         try (RaftMemberProcess b = members.startProcess("b", directory);
                 RaftMemberProcess c = members.startProcess("c", directory);
-                JGroupsLog a = members.newLog("a", directory)) {
+                RaftReplicatedLog a = members.newLog("a", directory)) {
             CommandRecordingReplica replica = new CommandRecordingReplica();
             a.start(replica);
             for (String voter : List.of("b", "c")) {
@@ -74,7 +74,7 @@ class QuorumLossTest {
         }
     }
 
-    private static CompletableFuture<byte[]> appendOnceLeaderless(JGroupsLog log) {
+    private static CompletableFuture<byte[]> appendOnceLeaderless(RaftReplicatedLog log) {
         await().atMost(RaftTestCluster.TIMEOUT)
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> log.status().leader() == null);
@@ -85,7 +85,7 @@ class QuorumLossTest {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - nanos);
     }
 
-    private static CompletableFuture<byte[]> append(JGroupsLog log, String command) {
+    private static CompletableFuture<byte[]> append(RaftReplicatedLog log, String command) {
         return log.append(command.getBytes(UTF_8), TIMEOUT).toCompletableFuture();
     }
 }

@@ -73,12 +73,12 @@ public final class RaftMemberProcess implements AutoCloseable {
             addresses.add(new InetSocketAddress(loopback, Integer.parseInt(args[i])));
         }
         InetSocketAddress bind = new InetSocketAddress(loopback, Integer.parseInt(args[2]));
-        JGroupsLog.Builder builder =
+        RaftReplicatedLog.Builder builder =
                 LoopbackRaftClusterConfig.builder(args[0], args[1], bind, Path.of(args[3]), addresses);
         if (Boolean.parseBoolean(args[4])) {
             builder.bootstrap();
         }
-        try (JGroupsLog log = builder.build()) {
+        try (RaftReplicatedLog log = builder.build()) {
             log.start(new CommandRecordingReplica());
             while (System.in.read() >= 0) {
                 // block until the parent exits

@@ -30,7 +30,7 @@ final class RaftTestCluster implements AutoCloseable {
     /** The maximum wait for a JGroups membership view. On a busy machine, views can lag far behind the Raft log. */
     static final Duration VIEW_TIMEOUT = Duration.ofMinutes(1);
 
-    record TestMember(String id, JGroupsLog log, CommandRecordingReplica replica) {
+    record TestMember(String id, RaftReplicatedLog log, CommandRecordingReplica replica) {
         private void awaitLeader() {
             if (log.status().leader() == null) {
                 awaitUntil(() -> log.status().leader() != null);
@@ -99,14 +99,14 @@ final class RaftTestCluster implements AutoCloseable {
         return start(id, builder -> builder);
     }
 
-    TestMember start(String id, UnaryOperator<JGroupsLog.Builder> customizer) {
+    TestMember start(String id, UnaryOperator<RaftReplicatedLog.Builder> customizer) {
         InetSocketAddress address = ports.computeIfAbsent(id, key -> TestPorts.allocate());
         if (!addresses.contains(address)) {
             addresses.add(address);
         }
-        JGroupsLog.Builder builder =
+        RaftReplicatedLog.Builder builder =
                 LoopbackRaftClusterConfig.builder(name, id, address, directory.resolve(id), addresses);
-        JGroupsLog log = customizer.apply(builder).build();
+        RaftReplicatedLog log = customizer.apply(builder).build();
         CommandRecordingReplica replica = new CommandRecordingReplica();
         log.start(replica);
         TestMember node = new TestMember(id, log, replica);
@@ -119,7 +119,7 @@ final class RaftTestCluster implements AutoCloseable {
     }
 
     /** Starts the first member of a new cluster and waits until it is the leader. */
-    TestMember bootstrap(String id, UnaryOperator<JGroupsLog.Builder> customizer) {
+    TestMember bootstrap(String id, UnaryOperator<RaftReplicatedLog.Builder> customizer) {
         TestMember node = start(id, builder -> customizer.apply(builder.bootstrap()));
         awaitUntil(node::isLeader);
         return node;

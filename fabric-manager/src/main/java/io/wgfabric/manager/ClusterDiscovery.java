@@ -8,8 +8,8 @@ import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.Json;
@@ -210,7 +210,7 @@ final class ClusterDiscovery {
     private static CompletionStage<DiscoveryResponse> issueToken(
             DiscoveryRequest request, RestApiDependencies context) {
         return context.tokens()
-                .issue(ACTOR, new RequestId(request.nonce()), CreateTokenRequest.of(Role.MGMT, TOKEN_TTL, 1))
+                .issue(ACTOR, new RequestId(request.nonce()), CreateTokenRequest.of(NodeRole.MGMT, TOKEN_TTL, 1))
                 .thenApply(issued -> new DiscoveryResponse(null, issued.text(), null));
     }
 

@@ -3,8 +3,8 @@ package io.wgfabric.test;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
@@ -44,7 +44,7 @@ public final class TestPeer {
     /** Returns this peer's join request, for applications that deliver it over their own transport. */
     public JoinRequest request(String token) {
         NodeEndpoints endpoints = new NodeEndpoints(List.of(), 51820, 51821);
-        return new JoinRequest(request, token, Role.PEER, name, keys, endpoints, null, certificateRequest);
+        return new JoinRequest(request, token, NodeRole.PEER, name, keys, endpoints, null, certificateRequest);
     }
 
     /**

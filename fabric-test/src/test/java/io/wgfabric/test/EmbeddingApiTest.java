@@ -19,8 +19,8 @@ import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Node;
@@ -126,7 +126,7 @@ class EmbeddingApiTest {
 
     @Test
     void tenantTokenAdmitsOnlyItsOwnPeers() {
-        var manager = CreateTokenRequest.builder().role(Role.MGMT);
+        var manager = CreateTokenRequest.builder().role(NodeRole.MGMT);
         var foreign = CreateTokenRequest.builder().tags("tenant:globex");
         for (CreateTokenRequest.Builder builder : List.of(manager, foreign)) {
             assertThrows(

@@ -155,7 +155,7 @@ public final class HandshakeRateLimiter {
         return entry != null && entry.lastHandshake() == null;
     }
 
-    /** Returns whether a WireGuard handshake with a new peer remains to be started or retried. */
+    /** Returns whether any new peer still needs a WireGuard handshake. */
     public boolean isWaiting() {
         return hasQueued || attempts.values().stream().anyMatch(attempt -> attempt.number() < RETRY_DELAYS.size());
     }

@@ -8,8 +8,8 @@ import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
@@ -78,7 +78,7 @@ final class DnsServerTest {
                 .mapToObj(n -> new Member(
                         NodeId.of(n),
                         new NodeName("n" + n),
-                        n == 1 ? Role.MGMT : Role.PEER,
+                        n == 1 ? NodeRole.MGMT : NodeRole.PEER,
                         List.of(endpoint(n).address(), Address.parse("fd00::" + n)),
                         keys,
                         underlay,

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
@@ -61,7 +61,7 @@ class HostsFileTest {
         return new Member(
                 NodeId.of(id),
                 new NodeName("web-" + id),
-                Role.PEER,
+                NodeRole.PEER,
                 overlay,
                 keys,
                 endpoints,

@@ -16,8 +16,8 @@ import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
@@ -47,15 +47,15 @@ class PathSelectorTest {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
     private static final List<Prefix> POOLS = prefixes("10.9.0.0/24");
 
-    private final Member hubA = member(1, Role.MGMT, "192.0.2.1", null);
-    private final Member hubB = member(2, Role.MGMT, "192.0.2.2", null);
-    private final Member publicPeer = member(3, Role.PEER, "192.0.2.3", null);
-    private final Member left = member(4, Role.PEER, "10.1.0.4", nat("198.51.100.4:4004", true));
-    private final Member right = member(5, Role.PEER, "10.1.0.5", nat("198.51.100.5:5005", true));
+    private final Member hubA = member(1, NodeRole.MGMT, "192.0.2.1", null);
+    private final Member hubB = member(2, NodeRole.MGMT, "192.0.2.2", null);
+    private final Member publicPeer = member(3, NodeRole.PEER, "192.0.2.3", null);
+    private final Member left = member(4, NodeRole.PEER, "10.1.0.4", nat("198.51.100.4:4004", true));
+    private final Member right = member(5, NodeRole.PEER, "10.1.0.5", nat("198.51.100.5:5005", true));
 
     private Instant now = START;
 
-    private static Member member(long id, Role role, String address, @Nullable ReflexiveCandidate reflexive) {
+    private static Member member(long id, NodeRole role, String address, @Nullable ReflexiveCandidate reflexive) {
         return new Member(
                 NodeId.of(id),
                 new NodeName("n" + id),
@@ -64,7 +64,7 @@ class PathSelectorTest {
                 new NodePublicKeys(key(2 * id), key(2 * id + 1)),
                 new NodeEndpoints(addresses(address.split(" ")), 51820, 51821, reflexive),
                 START.minusSeconds(1000 - id),
-                role == Role.MGMT ? "m" + id + ".example.net:7443" : null,
+                role == NodeRole.MGMT ? "m" + id + ".example.net:7443" : null,
                 null);
     }
 
@@ -141,7 +141,7 @@ class PathSelectorTest {
 
     @Test
     void newPeerShortcutMatchesFullEvaluation() {
-        Member newer = member(6, Role.PEER, "192.0.2.6", null);
+        Member newer = member(6, NodeRole.PEER, "192.0.2.6", null);
         Netmap netmap = netmapOf(6, List.of(), List.of(hubA, hubB, publicPeer, left, right, newer));
         TestNode evaluated = new TestNode(publicPeer);
         TestNode fastTracked = new TestNode(publicPeer);
@@ -171,8 +171,8 @@ class PathSelectorTest {
         TestNode local = new TestNode(left);
         local.refreshHubSessions();
         PeerPath relayed = local.pathTo(right);
-        Member newer = member(6, Role.PEER, "192.0.2.6", null);
-        Member natPeer = member(7, Role.PEER, "10.2.0.7", nat("198.51.100.7:7007", true));
+        Member newer = member(6, NodeRole.PEER, "192.0.2.6", null);
+        Member natPeer = member(7, NodeRole.PEER, "10.2.0.7", nat("198.51.100.7:7007", true));
         Netmap all = netmapOf(6, List.of(), List.of(hubA, hubB, publicPeer, left, right, newer, natPeer));
         ObservedWireGuardState actual = mainOnly(key(99), local.peers);
         Predicate<Member> affectsOthers = peer -> {
@@ -321,7 +321,7 @@ class PathSelectorTest {
         via(local.pathTo(right));
         local.peers.remove(right.keys().main());
 
-        Member reachable = member(5, Role.PEER, "192.0.2.5", null);
+        Member reachable = member(5, NodeRole.PEER, "192.0.2.5", null);
         for (int second = 0; second < 30; second++) {
             advance(Duration.ofSeconds(1));
             local.refreshHubSessions();
@@ -375,7 +375,7 @@ class PathSelectorTest {
     @Test
     void activePathFailsOverWithinSecondsAndRecoversAfterHandshake() {
         TestNode local = new TestNode(publicPeer);
-        Member other = member(6, Role.PEER, "192.0.2.6", null);
+        Member other = member(6, NodeRole.PEER, "192.0.2.6", null);
         Instant handshake = now;
         for (int bytes = 0; bytes < 100_000; bytes += 10_000) {
             local.refreshHubSessions();
@@ -399,8 +399,8 @@ class PathSelectorTest {
      */
     @Test
     void detectsDeadIdlePathWithinFifteenSeconds() {
-        Member other = member(6, Role.PEER, "192.0.2.6", null);
-        for (Member self : List.of(publicPeer, member(7, Role.PEER, "192.0.2.7", null))) {
+        Member other = member(6, NodeRole.PEER, "192.0.2.6", null);
+        for (Member self : List.of(publicPeer, member(7, NodeRole.PEER, "192.0.2.7", null))) {
             TestNode local = new TestNode(self);
             local.refreshHubSessions();
             local.session(other, now, 1);
@@ -413,7 +413,7 @@ class PathSelectorTest {
     @Test
     void offlineNodeDoesNotFallBackToRelay() {
         TestNode local = new TestNode(publicPeer);
-        Member other = member(6, Role.PEER, "192.0.2.6", null);
+        Member other = member(6, NodeRole.PEER, "192.0.2.6", null);
         local.refreshHubSessions();
         local.session(other, now, 1);
         direct(local.pathTo(other));
@@ -427,7 +427,7 @@ class PathSelectorTest {
     void bothEndsSelectSameRelayAndPairsSpreadAcrossRelays() {
         Set<NodeId> chosen = new HashSet<>();
         for (long id = 10; id < 30; id++) {
-            Member other = member(id, Role.PEER, "10.1.0.1", nat("198.51.100." + id + ":1", true));
+            Member other = member(id, NodeRole.PEER, "10.1.0.1", nat("198.51.100." + id + ":1", true));
             TestNode nodeA = new TestNode(left);
             TestNode nodeB = new TestNode(other);
             nodeA.refreshHubSessions();
@@ -475,7 +475,7 @@ class PathSelectorTest {
     void relaysReachablePeerUntilHandshakeSucceeds() {
         TestNode local = new TestNode(publicPeer);
         local.refreshHubSessions();
-        Member other = member(6, Role.PEER, "192.0.2.6 192.0.2.66", null);
+        Member other = member(6, NodeRole.PEER, "192.0.2.6 192.0.2.66", null);
         direct(local.pathTo(other));
         advance(PathSelector.DIRECT_TIMEOUT);
         local.refreshHubSessions();
@@ -488,8 +488,8 @@ class PathSelectorTest {
 
     @Test
     void cyclesThroughCandidateAddresses() {
-        Member other = member(3, Role.PEER, "192.0.2.3 192.0.2.33", null);
-        Member self = member(6, Role.PEER, "192.0.2.6", null);
+        Member other = member(3, NodeRole.PEER, "192.0.2.3 192.0.2.33", null);
+        Member self = member(6, NodeRole.PEER, "192.0.2.6", null);
         TestNode local = new TestNode(self);
         Set<String> tried = new TreeSet<>();
         for (int i = 0; i < 60; i++) {
@@ -548,8 +548,8 @@ class PathSelectorTest {
 
     @Test
     void prefersGlobalIpv6OverReflexiveCandidate() {
-        Member nodeA = member(4, Role.PEER, "10.1.0.4 2001:db8::4", nat("198.51.100.4:4004", true));
-        Member nodeB = member(5, Role.PEER, "10.1.0.5 2001:db8::5", nat("198.51.100.5:5005", true));
+        Member nodeA = member(4, NodeRole.PEER, "10.1.0.4 2001:db8::4", nat("198.51.100.4:4004", true));
+        Member nodeB = member(5, NodeRole.PEER, "10.1.0.5 2001:db8::5", nat("198.51.100.5:5005", true));
         assertEquals(
                 List.of("[2001:db8::4]:51820", "198.51.100.4:4004"),
                 EndpointCandidate.of(nodeB, nodeA, address -> false).stream()
@@ -630,8 +630,9 @@ class PathSelectorTest {
     /** Another node's overlay address must not be used as an endpoint. Packets would loop back into the tunnel. */
     @Test
     void ignoresOverlayAddressOfAnotherNodeAsCandidate() {
-        Member malicious = member(6, Role.PEER, "10.9.0.3 192.0.2.6", null);
-        EndpointCandidate candidate = direct(new TestNode(member(7, Role.PEER, "192.0.2.7", null)).pathTo(malicious))
+        Member malicious = member(6, NodeRole.PEER, "10.9.0.3 192.0.2.6", null);
+        EndpointCandidate candidate = direct(
+                        new TestNode(member(7, NodeRole.PEER, "192.0.2.7", null)).pathTo(malicious))
                 .candidate();
         assertNotNull(candidate);
         assertEquals("192.0.2.6:51820", candidate.main().toString());
@@ -641,13 +642,13 @@ class PathSelectorTest {
     @Test
     void ignoresLoopbackMulticastAndOverlayCandidates() {
         Predicate<Address> isOverlay = Address.parse("10.9.0.4")::equals;
-        Member malicious = member(6, Role.PEER, "127.0.0.1 0.0.0.0 224.0.0.1 10.9.0.4 192.0.2.6", null);
+        Member malicious = member(6, NodeRole.PEER, "127.0.0.1 0.0.0.0 224.0.0.1 10.9.0.4 192.0.2.6", null);
         assertEquals(
                 List.of("192.0.2.6:51820"),
                 EndpointCandidate.of(publicPeer, malicious, isOverlay).stream()
                         .map(candidate -> String.valueOf(candidate.on(InterfaceSlot.MAIN)))
                         .toList());
-        Member mapped = member(7, Role.PEER, "10.1.0.7", nat("10.9.0.4:51820", true));
+        Member mapped = member(7, NodeRole.PEER, "10.1.0.7", nat("10.9.0.4:51820", true));
         assertEquals(1, EndpointCandidate.of(publicPeer, mapped, isOverlay).size());
     }
 }

@@ -15,8 +15,8 @@ import io.wgfabric.agent.underlay.LocalSubnets.PoolOverlap;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -131,10 +131,10 @@ class LocalSubnetsTest {
         // Nothing listens on this port, so using the token would fail as unreachable.
         Bytes pin = Bytes.of(new byte[32]);
         JoinToken claims = new JoinToken(
-                CLUSTER, TokenId.of(1), Role.PEER, now, now.plusSeconds(60), pin, List.of("127.0.0.1:1"), POOLS);
+                CLUSTER, TokenId.of(1), NodeRole.PEER, now, now.plusSeconds(60), pin, List.of("127.0.0.1:1"), POOLS);
         String token = new JoinTokenCodec(CLUSTER, pair.getPrivate(), pair.getPublic()).sign(claims);
         JoinClient.JoinOptions options =
-                new JoinClient.JoinOptions(token, Role.PEER, new NodeName("a"), "wgf0", 51820, 51821, null, null);
+                new JoinClient.JoinOptions(token, NodeRole.PEER, new NodeName("a"), "wgf0", 51820, 51821, null, null);
         LocalNodeStore store = new LocalNodeStore(temp.resolve("node"));
 
         ControlPlaneException thrown = assertThrows(

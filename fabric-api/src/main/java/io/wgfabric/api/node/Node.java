@@ -3,7 +3,7 @@ package io.wgfabric.api.node;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.security.Actor;
@@ -36,7 +36,7 @@ public record Node(
      * @param ttl how long after joining a device is removed; null for no expiry
      */
     public record Enrollment(
-            Role role,
+            NodeRole role,
             List<Address> addresses,
             @Nullable TokenId token,
             Instant joined,
@@ -45,7 +45,7 @@ public record Node(
             @Nullable Duration ttl) {
         /** Creates a node's enrollment record with no expiry time. */
         public Enrollment(
-                Role role,
+                NodeRole role,
                 List<Address> addresses,
                 @Nullable TokenId token,
                 Instant joined,
@@ -104,11 +104,11 @@ public record Node(
     }
 
     public boolean isManager() {
-        return enrollment.role == Role.MGMT;
+        return enrollment.role == NodeRole.MGMT;
     }
 
     public boolean isDevice() {
-        return enrollment.role == Role.DEVICE;
+        return enrollment.role == NodeRole.DEVICE;
     }
 
     /** Returns whether devices (WireGuard clients without an agent) connect through this hub. */
@@ -158,7 +158,7 @@ public record Node(
         return keyState.since == null ? enrollment.joined : keyState.since;
     }
 
-    public Role role() {
+    public NodeRole role() {
         return enrollment.role;
     }
 

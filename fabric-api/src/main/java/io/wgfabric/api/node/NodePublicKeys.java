@@ -1,6 +1,6 @@
 package io.wgfabric.api.node;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.PublicKey;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -35,10 +35,10 @@ public record NodePublicKeys(
     /**
      * Validates the role and keys of a node that runs an agent.
      *
-     * @throws IllegalArgumentException if the role is {@link Role#DEVICE} or the two keys are equal
+     * @throws IllegalArgumentException if the role is {@link NodeRole#DEVICE} or the two keys are equal
      */
-    public void requireValidForAgent(Role role) {
-        if (role == Role.DEVICE) {
+    public void requireValidForAgent(NodeRole role) {
+        if (role == NodeRole.DEVICE) {
             throw new IllegalArgumentException(
                     "an agent cannot join with the role 'device'; use 'fabric device add' to add a device");
         }

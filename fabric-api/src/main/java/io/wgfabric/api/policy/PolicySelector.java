@@ -2,7 +2,7 @@ package io.wgfabric.api.policy;
 
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import java.util.regex.Pattern;
@@ -100,7 +100,7 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
     }
 
     /** Returns whether a {@link Kind#ROLE} selector matches the given role. Must not be called for other kinds. */
-    public boolean matchesRole(Role role) {
+    public boolean matchesRole(NodeRole role) {
         return role() == role;
     }
 
@@ -120,7 +120,7 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
     }
 
     /** Returns the role of a {@link Kind#ROLE} selector. Must not be called for other kinds. */
-    public Role role() {
-        return value.equals(MANAGER) ? Role.MGMT : Role.parse(value);
+    public NodeRole role() {
+        return value.equals(MANAGER) ? NodeRole.MGMT : NodeRole.parse(value);
     }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.api.security;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Token(
         TokenId id,
-        Role role,
+        NodeRole role,
         Instant created,
         Instant notBefore,
         Instant expires,

@@ -1,7 +1,7 @@
 package io.wgfabric.cli.admin;
 
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PoolUsage;
@@ -101,7 +101,7 @@ final class CurrentClusterConfig {
     }
 
     static boolean isManager(NodeInfo node) {
-        return node.role().equals(Role.MGMT.text());
+        return node.role().equals(NodeRole.MGMT.text());
     }
 
     static SortedSet<Prefix> approvedRoutes(NodeInfo node) {

@@ -2,7 +2,7 @@ package io.wgfabric.cli.admin;
 
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
@@ -145,7 +145,7 @@ public record DeclarativeClusterConfig(
             @Nullable Boolean ephemeral,
             @Nullable String grace) {
         TokenConfig {
-            role = Role.parse(role) == Role.MGMT ? "manager" : role;
+            role = NodeRole.parse(role) == NodeRole.MGMT ? "manager" : role;
             uses = Objects.requireNonNullElse(uses, 1);
             ttl = normalizeDuration(Objects.requireNonNullElse(ttl, "1h"));
             tags = emptyToNull(tags);
@@ -156,7 +156,7 @@ public record DeclarativeClusterConfig(
 
         CreateTokenRequest toRequest() {
             return new CreateTokenRequest(
-                    Role.parse(role).text(),
+                    NodeRole.parse(role).text(),
                     toSeconds(ttl),
                     uses,
                     List.copyOf(orEmpty(tags)),

@@ -1,7 +1,7 @@
 package io.wgfabric.cli.admin;
 
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
@@ -44,11 +44,11 @@ import tools.jackson.databind.JsonNode;
 })
 public final class TokenCommand {
 
-    static final class RoleConverter implements ITypeConverter<Role> {
+    static final class RoleConverter implements ITypeConverter<NodeRole> {
         @Override
-        public Role convert(String text) {
+        public NodeRole convert(String text) {
             try {
-                return Role.parse(text);
+                return NodeRole.parse(text);
             } catch (IllegalArgumentException e) {
                 throw new TypeConversionException(String.valueOf(e.getMessage()));
             }
@@ -104,7 +104,7 @@ public final class TokenCommand {
                 converter = RoleConverter.class,
                 description = "Role of the joining node: peer (runs the agent), device (a plain WireGuard client,"
                         + " such as a phone) or manager (alias: mgmt).")
-        private Role role = Role.PEER;
+        private NodeRole role = NodeRole.PEER;
 
         @Option(
                 names = "--ttl",

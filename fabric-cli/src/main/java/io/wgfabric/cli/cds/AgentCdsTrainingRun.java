@@ -11,7 +11,7 @@ import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.FabricMain;
 import java.io.IOException;
@@ -76,7 +76,7 @@ final class AgentCdsTrainingRun {
         NodeName name = new NodeName(String.valueOf(directory.getFileName()));
         int port = CdsTrainingRun.freePort();
         var unused = JoinClient.join(
-                store, new JoinClient.JoinOptions(token, Role.PEER, name, null, port, port - 1, "127.0.0.1", null));
+                store, new JoinClient.JoinOptions(token, NodeRole.PEER, name, null, port, port - 1, "127.0.0.1", null));
         return store;
     }
 

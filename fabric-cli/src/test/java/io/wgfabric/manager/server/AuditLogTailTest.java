@@ -11,7 +11,7 @@ import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
@@ -96,7 +96,7 @@ class AuditLogTailTest extends ClusterTestBase {
     @Test
     void followPrintsEachEntryOnceAcrossFailover() throws Exception {
         ManagerServer first = cluster.init("m1");
-        String token = TestCluster.issueToken(first, Role.MGMT, 2);
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
         ManagerServer second = cluster.join("m2", token);
         ManagerServer third = cluster.join("m3", token);
         await().atMost(TIMEOUT)

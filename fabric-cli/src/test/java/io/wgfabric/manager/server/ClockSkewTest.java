@@ -10,8 +10,8 @@ import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
@@ -107,11 +107,11 @@ class ClockSkewTest extends ClusterTestBase {
     void skewOnOneManagerDoesNotAffectCluster() throws Exception {
         OffsetClock clock = new OffsetClock();
         ManagerServer first = cluster.init("m1", environment(InstantSource.system()));
-        ManagerServer second =
-                cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 0), environment(InstantSource.system()));
-        ManagerServer third = cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 0), environment(clock));
+        ManagerServer second = cluster.join(
+                "m2", TestCluster.issueToken(first, NodeRole.MGMT, 0), environment(InstantSource.system()));
+        ManagerServer third = cluster.join("m3", TestCluster.issueToken(first, NodeRole.MGMT, 0), environment(clock));
         await().atMost(TIMEOUT).until(() -> featureLevel(first) == FeatureLevels.LATEST);
-        NodeId peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(first, Role.PEER, 0))
+        NodeId peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(first, NodeRole.PEER, 0))
                 .id();
         submit(first, "cut", new Command.QuarantineNode(peer, "lost", Duration.ofHours(2)))
                 .orThrow();
@@ -204,7 +204,7 @@ class ClockSkewTest extends ClusterTestBase {
     void timeSetCommandCorrectsClusterTime() throws Exception {
         OffsetClock clock = new OffsetClock();
         ManagerServer manager = cluster.init("m1", environment(clock));
-        TestCluster.issueToken(manager, Role.PEER, 1);
+        TestCluster.issueToken(manager, NodeRole.PEER, 1);
         clock.offset = Duration.ofDays(2);
         submit(manager, "ahead", new InternalCommand.RecordRefusal("test", CommandRejection.Reason.INVALID, 1))
                 .orThrow();

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
@@ -60,7 +60,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
     @Test
     void levelRisesOnlyAfterAllManagersUpgrade() throws Exception {
         ManagerServer first = cluster.init("m1", oldVersion);
-        String token = TestCluster.issueToken(first, Role.MGMT, 4);
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 4);
         List<ManagerServer> servers = new ArrayList<>(
                 List.of(first, cluster.join("m2", token, oldVersion), cluster.join("m3", token, oldVersion)));
         assertEquals(FeatureLevels.INITIAL, featureLevel(first));

@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.javalin.http.RestServer;
@@ -102,7 +102,7 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
     void managersReconnectAfterAllAddressesChange() throws Exception {
         List<ManagerServer> before = new ArrayList<>();
         before.add(ManagerServer.init(dataDirectory(1), settings(1, 1), TestCluster.pools(), environment));
-        String token = TestCluster.issueToken(before.get(0), Role.MGMT, 2);
+        String token = TestCluster.issueToken(before.get(0), NodeRole.MGMT, 2);
         before.add(ManagerServer.join(dataDirectory(2), settings(2, 1), token, environment));
         before.add(ManagerServer.join(dataDirectory(3), settings(3, 1), token, environment));
         before.forEach(ManagerServer::close);
@@ -133,7 +133,7 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
     void waitingManagerReportsMissingManagers() throws Exception {
         ManagerServer first = ManagerServer.init(dataDirectory(1), settings(1, 1), TestCluster.pools(), environment);
         ManagerServer second = ManagerServer.join(
-                dataDirectory(2), settings(2, 1), TestCluster.issueToken(first, Role.MGMT, 1), environment);
+                dataDirectory(2), settings(2, 1), TestCluster.issueToken(first, NodeRole.MGMT, 1), environment);
         second.close();
         first.close();
 
@@ -152,7 +152,7 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
     @Test
     void joinWaitsForManagerAtHintedAddress() throws Exception {
         ManagerServer first = ManagerServer.init(dataDirectory(1), settings(1, 1), TestCluster.pools(), environment);
-        String token = TestCluster.issueToken(first, Role.MGMT, 1);
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 1);
         first.close();
 
         HostPort hint = settings(1, 2).apiAddress();

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.manager.rest.FaultInjectingLog;
@@ -44,7 +44,7 @@ class ManagerServerTest extends ClusterTestBase {
     @Test
     void threeManagersConvergeOnSameState() throws Exception {
         ManagerServer first = cluster.init("m1");
-        String token = TestCluster.issueToken(first, Role.MGMT, 2);
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
         ManagerServer second = cluster.join("m2", token);
         ManagerServer third = cluster.join("m3", token);
 
@@ -62,7 +62,7 @@ class ManagerServerTest extends ClusterTestBase {
     @Test
     void clusterSurvivesLeaderRestart() throws Exception {
         ManagerServer first = cluster.init("m1");
-        String token = TestCluster.issueToken(first, Role.MGMT, 2);
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
         ManagerServer second = cluster.join("m2", token);
         cluster.join("m3", token);
         await().until(() -> second.fabric().log().status().voters().size() == 3);
@@ -109,7 +109,7 @@ class ManagerServerTest extends ClusterTestBase {
     @Tag("integration")
     void partitionedManagerDetectsRemovalAndStops() throws Exception {
         ManagerServer first = cluster.init("m1");
-        String token = TestCluster.issueToken(first, Role.MGMT, 2);
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
         cluster.join("m2", token);
         AtomicBoolean partitioned = new AtomicBoolean();
         ReplicatedLogFactory partitionable = config -> ReplicatedLogFactory.jgroups(new ReplicatedLogFactory.LogConfig(
@@ -143,8 +143,8 @@ class ManagerServerTest extends ClusterTestBase {
     void managerThatMissedDemotionStopsOnceLeaderExists() throws Exception {
         List<FaultInjectingLog> logs = new ArrayList<>();
         try (ManagerServer first = cluster.init("m1", faultInjectingEnvironment(logs))) {
-            ManagerServer second =
-                    cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), faultInjectingEnvironment(logs));
+            ManagerServer second = cluster.join(
+                    "m2", TestCluster.issueToken(first, NodeRole.MGMT, 1), faultInjectingEnvironment(logs));
             FutureTask<Boolean> stopResult = new FutureTask<>(second::awaitStop);
             new Thread(stopResult).start();
             logs.get(1).fallBehind();
@@ -197,7 +197,7 @@ class ManagerServerTest extends ClusterTestBase {
     @Test
     void rejectedJoinLeavesNoFiles() throws Exception {
         ManagerServer first = cluster.init("m1");
-        String token = TestCluster.issueToken(first, Role.MGMT, 1);
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 1);
         String altered = token.substring(0, token.length() - 6) + "AAAAAA";
 
         ControlPlaneException error = assertThrows(ControlPlaneException.class, () -> cluster.join("m2", altered));
@@ -210,7 +210,7 @@ class ManagerServerTest extends ClusterTestBase {
     @Test
     void rejectsPeerTokenForManagerJoin() throws Exception {
         ManagerServer first = cluster.init("m1");
-        String token = TestCluster.issueToken(first, Role.PEER, 1);
+        String token = TestCluster.issueToken(first, NodeRole.PEER, 1);
 
         ControlPlaneException error = assertThrows(ControlPlaneException.class, () -> cluster.join("m2", token));
 
@@ -324,7 +324,7 @@ class ManagerServerTest extends ClusterTestBase {
     void joinWaitsForLeader() throws Exception {
         List<FaultInjectingLog> logs = new ArrayList<>();
         try (ManagerServer server = cluster.init("m1", faultInjectingEnvironment(logs))) {
-            String token = TestCluster.issueToken(server, Role.PEER, 1);
+            String token = TestCluster.issueToken(server, NodeRole.PEER, 1);
             FaultInjectingLog log = logs.get(0);
             log.loseQuorum("a majority of the managers is unreachable");
             CompletableFuture<TestPeer> joining =

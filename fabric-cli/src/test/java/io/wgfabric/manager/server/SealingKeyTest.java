@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.crypto.CryptoException;
@@ -91,7 +91,7 @@ class SealingKeyTest extends ClusterTestBase {
     @Test
     void rotationReachesAllManagersExceptRemovedOnes() throws Exception {
         ManagerServer first = cluster.init("m1");
-        String token = TestCluster.issueToken(first, Role.MGMT, 4);
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 4);
         cluster.join("m2", token);
         ManagerServer offline = cluster.join("m3", token);
         ManagerServer removed = cluster.join("m4", token);
@@ -161,7 +161,7 @@ class SealingKeyTest extends ClusterTestBase {
             }
             try (ManagerServer restarted = cluster.run("m1")) {
                 assertTrue(hasCurrentKey("m1", restarted));
-                assertFalse(TestCluster.issueToken(restarted, Role.PEER, 1).isEmpty());
+                assertFalse(TestCluster.issueToken(restarted, NodeRole.PEER, 1).isEmpty());
             }
             assertFalse(Files.exists(tempFile));
         }
@@ -215,7 +215,7 @@ class SealingKeyTest extends ClusterTestBase {
     @Test
     void rejectedJoinLeavesNoKeyFile() throws Exception {
         ManagerServer first = cluster.init("m1");
-        String token = TestCluster.issueToken(first, Role.MGMT, 1);
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 1);
         Path customPath = root.resolve("m2.key");
 
         ServerSettings settings = TestCluster.settings("m2").withSealingKey(customPath);
@@ -233,7 +233,7 @@ class SealingKeyTest extends ClusterTestBase {
     void encryptedKeyFileStaysEncryptedAfterRotation() throws Exception {
         ManagerServer first = cluster.init("m1", withPassphrase("correct horse"));
         ManagerServer second =
-                cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), withPassphrase("battery staple"));
+                cluster.join("m2", TestCluster.issueToken(first, NodeRole.MGMT, 1), withPassphrase("battery staple"));
         awaitManagerKeys(first, 2);
         rotate();
         byte[] sealingKey = new byte[0];

@@ -11,8 +11,8 @@ import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.Cluster;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
@@ -122,9 +122,9 @@ class SecretLeakTest {
         scanner.register("passphrase", passphrase);
         ManagerServer first = cluster.init(
                 "m1", TestCluster.environment().withPassphrase(needed -> passphrase.getBytes(StandardCharsets.UTF_8)));
-        String managerToken = TestCluster.issueToken(first, Role.MGMT, 1);
+        String managerToken = TestCluster.issueToken(first, NodeRole.MGMT, 1);
         ManagerServer second = TestPeer.withRetry(() -> cluster.join("m2", managerToken));
-        String peerToken = TestCluster.issueToken(first, Role.PEER, 1);
+        String peerToken = TestCluster.issueToken(first, NodeRole.PEER, 1);
         TestPeer.withRetry(() -> TestPeer.join(cluster.dataDirectory(marker), peerToken));
         byte[] sealingKey = cluster.sealingKey("m2");
         registerToken("manager token", managerToken);
@@ -337,7 +337,7 @@ class SecretLeakTest {
         return new ClusterTrustManager(
                 Certificates.decode(cluster.caCertificate()),
                 cluster.id(),
-                identity -> identity.role() == Role.MGMT,
+                identity -> identity.role() == NodeRole.MGMT,
                 InstantSource.system());
     }
 
@@ -418,7 +418,7 @@ class SecretLeakTest {
         return new JoinRequest(
                 new RequestId(UUID.randomUUID().toString()),
                 token,
-                Role.PEER,
+                NodeRole.PEER,
                 null,
                 new NodePublicKeys(
                         PrivateKey.generate(new SecureRandom()).publicKey(),

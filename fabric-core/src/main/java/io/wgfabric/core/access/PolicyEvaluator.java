@@ -1,7 +1,7 @@
 package io.wgfabric.core.access;
 
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessPolicy.AccessTest;
@@ -100,12 +100,13 @@ public final class PolicyEvaluator {
 
     private static TrafficSourceOrDestination placeholder(PolicySelector selector) {
         return switch (selector.kind()) {
-            case TAG -> new TrafficSourceOrDestination(null, Role.PEER, Set.of(selector.value()), List.of());
-            case NODE -> new TrafficSourceOrDestination(new NodeName(selector.value()), Role.PEER, Set.of(), List.of());
+            case TAG -> new TrafficSourceOrDestination(null, NodeRole.PEER, Set.of(selector.value()), List.of());
+            case NODE ->
+                new TrafficSourceOrDestination(new NodeName(selector.value()), NodeRole.PEER, Set.of(), List.of());
             case ROLE -> new TrafficSourceOrDestination(null, selector.role(), Set.of(), List.of());
             case NETWORK -> TrafficSourceOrDestination.of(selector.prefix());
             case INTERNET -> new TrafficSourceOrDestination(null, null, Set.of(), List.of());
-            case ANY, GROUP -> new TrafficSourceOrDestination(null, Role.PEER, Set.of(), List.of());
+            case ANY, GROUP -> new TrafficSourceOrDestination(null, NodeRole.PEER, Set.of(), List.of());
         };
     }
 

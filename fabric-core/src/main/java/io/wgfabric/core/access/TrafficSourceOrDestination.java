@@ -1,7 +1,7 @@
 package io.wgfabric.core.access;
 
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param prefixes the addresses of the node or subnet
  */
 public record TrafficSourceOrDestination(
-        @Nullable NodeName name, @Nullable Role role, Set<String> tags, List<Prefix> prefixes) {
+        @Nullable NodeName name, @Nullable NodeRole role, Set<String> tags, List<Prefix> prefixes) {
     /**
      * The IP ranges that are not part of the public internet. They are not reachable through an exit node: "this
      * network", loopback, private, link-local and multicast ranges (RFC 6890), and all of IPv6 except global unicast
@@ -46,7 +46,8 @@ public record TrafficSourceOrDestination(
         return of(node.name(), node.role(), node.tags(), node.addresses());
     }
 
-    public static TrafficSourceOrDestination of(NodeName name, Role role, Set<String> tags, List<Address> addresses) {
+    public static TrafficSourceOrDestination of(
+            NodeName name, NodeRole role, Set<String> tags, List<Address> addresses) {
         return new TrafficSourceOrDestination(
                 name, role, tags, addresses.stream().map(Address::toPrefix).toList());
     }

@@ -2,7 +2,7 @@ package io.wgfabric.core.codec;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.KeyRotation;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public record NodeJsonFormat(
         NodeId id,
         NodeName name,
-        Role role,
+        NodeRole role,
         Node.State state,
         List<Address> addresses,
         NodePublicKeys keys,

@@ -3,7 +3,7 @@ package io.wgfabric.core.crypto;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.ClusterLimits;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Prefix;
 import java.time.DateTimeException;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public record JoinToken(
         ClusterId cluster,
         TokenId id,
-        Role role,
+        NodeRole role,
         Instant notBefore,
         Instant expires,
         Bytes pin,
@@ -57,7 +57,7 @@ public record JoinToken(
     public JoinToken(
             ClusterId cluster,
             TokenId id,
-            Role role,
+            NodeRole role,
             Instant notBefore,
             Instant expires,
             Bytes pin,
@@ -136,7 +136,7 @@ public record JoinToken(
         return new JoinToken(
                 new ClusterId(claims.getIssuer()),
                 new TokenId(claims.getJwtId()),
-                Role.parse(claims.getStringClaimValue(ROLE)),
+                NodeRole.parse(claims.getStringClaimValue(ROLE)),
                 instant(notBefore),
                 instant(expires),
                 pinBytes,

@@ -2,7 +2,7 @@ package io.wgfabric.core.crypto;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
@@ -11,7 +11,7 @@ import java.util.Optional;
  * The cluster, role and node ID in a node certificate. They are encoded as the subject alternative name
  * {@code wgfabric://CLUSTER/ROLE/NODE} (RFC 5280 section 4.2.1.6).
  */
-public record NodeIdentity(ClusterId cluster, Role role, NodeId node) {
+public record NodeIdentity(ClusterId cluster, NodeRole role, NodeId node) {
     private static final String SCHEME = "wgfabric://";
 
     public String uri() {
@@ -32,7 +32,8 @@ public record NodeIdentity(ClusterId cluster, Role role, NodeId node) {
             return Optional.empty();
         }
         try {
-            return Optional.of(new NodeIdentity(new ClusterId(parts[0]), Role.parse(parts[1]), new NodeId(parts[2])));
+            return Optional.of(
+                    new NodeIdentity(new ClusterId(parts[0]), NodeRole.parse(parts[1]), new NodeId(parts[2])));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }

@@ -2,7 +2,7 @@ package io.wgfabric.core.crypto;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -37,7 +37,7 @@ public final class PinnedTrustManager extends X509ExtendedTrustManager {
         X509Certificate pinned = CaPin.find(pin, Arrays.asList(chain))
                 .orElseThrow(() -> new CertificateException(
                         "the server and the join token belong to different clusters: their CAs do not match"));
-        new ClusterTrustManager(pinned, cluster, identity -> identity.role() == Role.MGMT, clock)
+        new ClusterTrustManager(pinned, cluster, identity -> identity.role() == NodeRole.MGMT, clock)
                 .checkServerTrusted(chain, "UNKNOWN");
         pinnedCa = pinned;
     }

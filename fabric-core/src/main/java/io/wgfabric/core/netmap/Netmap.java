@@ -6,8 +6,8 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsSettings;
@@ -215,7 +215,7 @@ public record Netmap(
     public record Member(
             NodeId id,
             NodeName name,
-            Role role,
+            NodeRole role,
             List<Address> addresses,
             NodePublicKeys keys,
             NodeEndpoints endpoints,
@@ -240,7 +240,7 @@ public record Netmap(
         public Member(
                 NodeId id,
                 NodeName name,
-                Role role,
+                NodeRole role,
                 List<Address> addresses,
                 NodePublicKeys keys,
                 NodeEndpoints endpoints,
@@ -255,7 +255,7 @@ public record Netmap(
         public Member(
                 NodeId id,
                 NodeName name,
-                Role role,
+                NodeRole role,
                 List<Address> addresses,
                 NodePublicKeys keys,
                 NodeEndpoints endpoints,
@@ -289,7 +289,7 @@ public record Netmap(
         }
 
         public boolean isDevice() {
-            return role == Role.DEVICE;
+            return role == NodeRole.DEVICE;
         }
 
         /**
@@ -297,7 +297,7 @@ public record Netmap(
          * need only a WireGuard peer entry for it: no routes, rules, spare interface or changes to other peers.
          */
         public boolean isPlainPeer() {
-            return role == Role.PEER && !isHub() && routes == null && rotation == null;
+            return role == NodeRole.PEER && !isHub() && routes == null && rotation == null;
         }
 
         /**
@@ -324,7 +324,7 @@ public record Netmap(
 
         /** Returns whether this member forwards traffic between other nodes. Mirrors {@link Node#isHub()}. */
         public boolean isHub() {
-            return !endpoints.addresses().isEmpty() && (hub == null ? role == Role.MGMT : hub);
+            return !endpoints.addresses().isEmpty() && (hub == null ? role == NodeRole.MGMT : hub);
         }
 
         /**

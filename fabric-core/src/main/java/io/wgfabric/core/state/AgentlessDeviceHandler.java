@@ -8,7 +8,7 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
@@ -203,7 +203,7 @@ public final class AgentlessDeviceHandler {
                 device.name(),
                 token == null ? device.tags() : token.tags(),
                 new Node.Enrollment(
-                        Role.DEVICE, List.copyOf(addresses), command.token(), tx.time, false, null, device.ttl()),
+                        NodeRole.DEVICE, List.copyOf(addresses), command.token(), tx.time, false, null, device.ttl()),
                 JoinHandler.initialStatus(tx, token),
                 new Node.KeyState(keys, null, null),
                 new Node.Connectivity(
@@ -229,7 +229,7 @@ public final class AgentlessDeviceHandler {
                     + " not a join token";
             return rejected(device.id(), Reason.NOT_ALLOWED, message);
         }
-        return token == null ? null : TokenHandler.validate(tx, token, Role.DEVICE);
+        return token == null ? null : TokenHandler.validate(tx, token, NodeRole.DEVICE);
     }
 
     private static @Nullable CommandHandlerResult validate(StateTransaction tx, AgentlessDeviceSpec device) {

@@ -32,7 +32,7 @@ import io.wgfabric.api.Command.SetUpstream;
 import io.wgfabric.api.Command.TagNode;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
@@ -314,7 +314,7 @@ public final class CommandRegistry {
         boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
         if (actor.kind() == Actor.Kind.SYSTEM
                 || (byNode && subject.toString().equals(actor.id()))
-                || (command instanceof JoinNode join && join.role() == Role.MGMT)) {
+                || (command instanceof JoinNode join && join.role() == NodeRole.MGMT)) {
             return null;
         }
         Set<String> tags = new TreeSet<>();

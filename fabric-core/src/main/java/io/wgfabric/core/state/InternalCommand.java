@@ -7,7 +7,7 @@ import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -73,7 +73,7 @@ public sealed interface InternalCommand extends Command.Internal {
      */
     record CreateToken(
             TokenId token,
-            Role role,
+            NodeRole role,
             @Nullable Instant notBefore,
             Duration ttl,
             int uses,
@@ -94,7 +94,7 @@ public sealed interface InternalCommand extends Command.Internal {
 
         public CreateToken(
                 TokenId token,
-                Role role,
+                NodeRole role,
                 @Nullable Instant notBefore,
                 Duration ttl,
                 int uses,
@@ -106,7 +106,7 @@ public sealed interface InternalCommand extends Command.Internal {
 
         @Override
         public int contentFeatureLevel() {
-            if (role == Role.DEVICE) {
+            if (role == NodeRole.DEVICE) {
                 return 7;
             }
             return approval == null && grace == null ? 1 : 2;
@@ -124,7 +124,7 @@ public sealed interface InternalCommand extends Command.Internal {
     record JoinNode(
             @Nullable TokenId token,
             NodeId node,
-            Role role,
+            NodeRole role,
             @Nullable NodeName name,
             NodePublicKeys keys,
             NodeEndpoints endpoints,

@@ -7,7 +7,7 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -90,8 +90,8 @@ final class JoinHandler {
     private static @Nullable CommandHandlerResult validate(StateTransaction tx, Actor actor, JoinNode command) {
         if (command.token() == null) {
             // The cluster has no manager only before the first join and after a restore.
-            boolean isFirstManager =
-                    command.role() == Role.MGMT && tx.nodes().values().stream().noneMatch(Node::isManager);
+            boolean isFirstManager = command.role() == NodeRole.MGMT
+                    && tx.nodes().values().stream().noneMatch(Node::isManager);
             if (!isFirstManager || actor.kind() == Actor.Kind.TOKEN) {
                 String message = "a join token is required; create one with 'fabric token create'";
                 return rejected(command.node(), Reason.NOT_ALLOWED, message);
@@ -107,7 +107,7 @@ final class JoinHandler {
                 return tokenRejection;
             }
         }
-        if ((command.role() == Role.MGMT) != (command.services() != null)) {
+        if ((command.role() == NodeRole.MGMT) != (command.services() != null)) {
             String message = "a manager must specify its API and Raft addresses, and other nodes must omit them";
             return rejected(command.node(), Reason.INVALID, message);
         }
@@ -121,7 +121,7 @@ final class JoinHandler {
         if (conflict != null) {
             return conflict;
         }
-        if (command.role() == Role.MGMT
+        if (command.role() == NodeRole.MGMT
                 && tx.nodes().values().stream().filter(Node::isManager).count() >= ClusterLimits.MAX_MANAGERS) {
             String template = "the cluster has reached its limit of %s managers; remove one first";
             return rejected(command.node(), Reason.LIMIT_REACHED, template, ClusterLimits.MAX_MANAGERS);

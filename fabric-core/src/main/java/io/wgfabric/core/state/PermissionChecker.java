@@ -7,8 +7,8 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
@@ -111,7 +111,7 @@ final class PermissionChecker {
 
     private static boolean admitsManager(StateTransaction tx, Command command) {
         if (command instanceof InternalCommand.CreateToken create) {
-            return create.role() == Role.MGMT;
+            return create.role() == NodeRole.MGMT;
         }
         NodeId admittedId = command instanceof Command.ApproveNode approve
                 ? approve.node()

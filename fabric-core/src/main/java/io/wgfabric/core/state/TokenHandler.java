@@ -7,7 +7,7 @@ import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.ClusterLimits;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Token;
@@ -118,12 +118,12 @@ final class TokenHandler {
         if (tagError != null) {
             return tagError;
         }
-        if (command.approval() != null && command.role() == Role.MGMT) {
+        if (command.approval() != null && command.role() == NodeRole.MGMT) {
             return TemplatedMessage.of(
                     "a manager token cannot require approval, because a manager receives the cluster's secrets when"
                             + " it joins; use a single-use token with a short TTL instead");
         }
-        if (command.ephemeral() && command.role() == Role.DEVICE) {
+        if (command.ephemeral() && command.role() == NodeRole.DEVICE) {
             return TemplatedMessage.of("a device sends no heartbeats, so it cannot be ephemeral");
         }
         Duration grace = command.grace();
@@ -194,7 +194,7 @@ final class TokenHandler {
     }
 
     /** Returns a rejection if the token cannot currently admit a node with the given role, otherwise null. */
-    static @Nullable CommandHandlerResult validate(StateTransaction tx, TokenId id, Role role) {
+    static @Nullable CommandHandlerResult validate(StateTransaction tx, TokenId id, NodeRole role) {
         Token token = tx.tokens.get(id);
         if (token == null) {
             return rejected(

@@ -4,7 +4,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
@@ -36,7 +36,7 @@ public final class IdentityStore {
             ClusterId cluster,
             NodeId node,
             NodeName name,
-            Role role,
+            NodeRole role,
             List<String> managers,
             @Nullable String interfaceName,
             int mainPort,

@@ -2,8 +2,8 @@ package io.wgfabric.core.wire;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public record JoinRequest(
         RequestId request,
         String token,
-        Role role,
+        NodeRole role,
         @Nullable NodeName name,
         NodePublicKeys keys,
         NodeEndpoints endpoints,

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.Node;
@@ -108,7 +108,7 @@ public record TokenInfo(
             String joinCommand,
             @Nullable String qr) {
         public static CreateTokenResponse of(TokenInfo row, String text) {
-            return new CreateTokenResponse(row, text, TokenInfo.joinCommand(Role.parse(row.role()), text), null);
+            return new CreateTokenResponse(row, text, TokenInfo.joinCommand(NodeRole.parse(row.role()), text), null);
         }
 
         @Override
@@ -118,7 +118,7 @@ public record TokenInfo(
     }
 
     /** Returns the command line to run on the joining host. */
-    public static String joinCommand(Role role, String token) {
-        return "fabric " + (role == Role.MGMT ? "server" : "peer") + " join --token " + token;
+    public static String joinCommand(NodeRole role, String token) {
+        return "fabric " + (role == NodeRole.MGMT ? "server" : "peer") + " join --token " + token;
     }
 }

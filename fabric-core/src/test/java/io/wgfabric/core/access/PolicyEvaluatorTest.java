@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
@@ -27,12 +27,12 @@ import org.junit.jupiter.api.Test;
 /** Tests access policy evaluation and the packet filters compiled from a policy. */
 class PolicyEvaluatorTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("10.9.0.0/16"), Prefix.parse("fd09::/64"));
-    private static final TrafficSourceOrDestination WEB = node("web-1", Role.PEER, 1, "web", "blue");
-    private static final TrafficSourceOrDestination DB = node("db-1", Role.PEER, 2, "db");
-    private static final TrafficSourceOrDestination MANAGER = node("m1", Role.MGMT, 3);
+    private static final TrafficSourceOrDestination WEB = node("web-1", NodeRole.PEER, 1, "web", "blue");
+    private static final TrafficSourceOrDestination DB = node("db-1", NodeRole.PEER, 2, "db");
+    private static final TrafficSourceOrDestination MANAGER = node("m1", NodeRole.MGMT, 3);
     private static final List<TrafficSourceOrDestination> NODES = List.of(WEB, DB, MANAGER);
 
-    private static TrafficSourceOrDestination node(String name, Role role, int number, String... tags) {
+    private static TrafficSourceOrDestination node(String name, NodeRole role, int number, String... tags) {
         return TrafficSourceOrDestination.of(
                 new NodeName(name),
                 role,

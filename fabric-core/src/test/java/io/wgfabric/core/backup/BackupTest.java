@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.SecretCipher;
@@ -33,7 +33,7 @@ class BackupTest {
 
     private static FabricState state() {
         TestStateMachine commands = TestStateMachine.bootstrapped("10.0.0.0/24");
-        TokenId token = commands.token(1, Role.PEER, 0);
+        TokenId token = commands.token(1, NodeRole.PEER, 0);
         commands.join(token, 1).orThrow();
         commands.join(token, 2).orThrow();
         return commands.state;

@@ -8,10 +8,10 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
@@ -166,21 +166,23 @@ public final class GoldenFileFixtures {
         Duration hour = Duration.ofHours(1);
         commands.put(
                 "create-token-1",
-                new CreateToken(TOKEN, Role.PEER, TIME, Duration.ofMinutes(90), 5, tags, address, true));
+                new CreateToken(TOKEN, NodeRole.PEER, TIME, Duration.ofMinutes(90), 5, tags, address, true));
         commands.put(
-                "create-token-1-nulls", new CreateToken(TOKEN, Role.MGMT, null, hour, 0, new TreeSet<>(), null, false));
+                "create-token-1-nulls",
+                new CreateToken(TOKEN, NodeRole.MGMT, null, hour, 0, new TreeSet<>(), null, false));
         Duration grace = Duration.ofMinutes(20);
         commands.put(
                 "create-token-1-approval",
-                new CreateToken(TOKEN, Role.PEER, null, hour, 0, new TreeSet<>(), null, true, true, grace));
+                new CreateToken(TOKEN, NodeRole.PEER, null, hour, 0, new TreeSet<>(), null, true, true, grace));
         commands.put("revoke-token-1", new Command.RevokeToken(TOKEN, true));
         NodeName m1 = new NodeName("m1");
-        commands.put("join-node-1", new JoinNode(TOKEN, NODE, Role.MGMT, m1, KEYS, ENDPOINTS, SERVICES));
-        commands.put("join-node-1-level", new JoinNode(TOKEN, NODE, Role.MGMT, m1, KEYS, ENDPOINTS, LEVEL_SERVICES));
-        commands.put("join-node-1-key", new JoinNode(TOKEN, NODE, Role.MGMT, m1, KEYS, ENDPOINTS, KEY_SERVICES));
+        commands.put("join-node-1", new JoinNode(TOKEN, NODE, NodeRole.MGMT, m1, KEYS, ENDPOINTS, SERVICES));
+        commands.put(
+                "join-node-1-level", new JoinNode(TOKEN, NODE, NodeRole.MGMT, m1, KEYS, ENDPOINTS, LEVEL_SERVICES));
+        commands.put("join-node-1-key", new JoinNode(TOKEN, NODE, NodeRole.MGMT, m1, KEYS, ENDPOINTS, KEY_SERVICES));
         commands.put("update-node-1-key", new InternalCommand.UpdateNode(NODE, ENDPOINTS, KEY_SERVICES));
         commands.put("update-node-1-level", new InternalCommand.UpdateNode(NODE, ENDPOINTS, LEVEL_SERVICES));
-        commands.put("join-node-1-nulls", new JoinNode(null, NODE, Role.PEER, null, KEYS, ENDPOINTS, null));
+        commands.put("join-node-1-nulls", new JoinNode(null, NODE, NodeRole.PEER, null, KEYS, ENDPOINTS, null));
         commands.put("update-node-1", new InternalCommand.UpdateNode(NODE, ENDPOINTS, SERVICES));
         commands.put("update-node-1-nulls", new InternalCommand.UpdateNode(NODE, ENDPOINTS, null));
         commands.put("update-node-1-reflexive", new InternalCommand.UpdateNode(NODE, REFLEXIVE, null));
@@ -352,7 +354,7 @@ public final class GoldenFileFixtures {
         Member device = new Member(
                 NodeId.of(9),
                 new NodeName("phone"),
-                Role.DEVICE,
+                NodeRole.DEVICE,
                 List.of(Address.parse("10.8.0.2")),
                 new NodePublicKeys(key(9), key(9)),
                 NodeEndpoints.NONE,
@@ -438,18 +440,27 @@ public final class GoldenFileFixtures {
     private static Member peer(@Nullable Boolean hub, @Nullable List<Prefix> routes, @Nullable SortedSet<String> tags) {
         NodeName name = new NodeName("p7");
         List<Address> addresses = List.of(Address.parse("10.80.0.7"));
-        return new Member(NODE, name, Role.PEER, addresses, KEYS, ENDPOINTS, TIME, null, null, hub, routes, tags, null);
+        return new Member(
+                NODE, name, NodeRole.PEER, addresses, KEYS, ENDPOINTS, TIME, null, null, hub, routes, tags, null);
     }
 
     private static Netmap netmap() {
         List<Address> addresses = List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1"));
         KeyRotation rotation = new KeyRotation(KeyRotation.Phase.MOVE_OUT, TIME, new Revision(40));
         Member manager = new Member(
-                NODE, new NodeName("m1"), Role.MGMT, addresses, KEYS, ENDPOINTS, TIME, "m1.example.net:7443", rotation);
+                NODE,
+                new NodeName("m1"),
+                NodeRole.MGMT,
+                addresses,
+                KEYS,
+                ENDPOINTS,
+                TIME,
+                "m1.example.net:7443",
+                rotation);
         Member peer = new Member(
                 NodeId.of(9),
                 new NodeName("p1"),
-                Role.PEER,
+                NodeRole.PEER,
                 List.of(Address.parse("10.80.0.2")),
                 new NodePublicKeys(key(4), key(5)),
                 new NodeEndpoints(List.of(), 51820, 51821),

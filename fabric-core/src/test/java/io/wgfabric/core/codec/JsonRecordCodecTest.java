@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.node.TunnelStatus;
@@ -53,7 +53,7 @@ class JsonRecordCodecTest {
         values.add(new JoinRequest(
                 new RequestId("r-1"),
                 "a \"token\" \\ of ä, \u0001 and \n",
-                Role.MGMT,
+                NodeRole.MGMT,
                 new NodeName("m1"),
                 GoldenFileFixtures.KEYS,
                 GoldenFileFixtures.ENDPOINTS,

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import java.math.BigInteger;
 import java.security.KeyPair;
 import java.security.cert.CertificateException;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class CertificateAuthorityTest {
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
     private static final ClusterId CLUSTER = ClusterId.of(7);
-    private static final NodeIdentity PEER = new NodeIdentity(CLUSTER, Role.PEER, NodeId.of(5));
+    private static final NodeIdentity PEER = new NodeIdentity(CLUSTER, NodeRole.PEER, NodeId.of(5));
 
     private final CertificateAuthority ca = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), NOW);
 
@@ -39,7 +39,7 @@ class CertificateAuthorityTest {
 
     private ClusterTrustManager trust(Instant now) {
         return new ClusterTrustManager(
-                ca.certificate(), CLUSTER, identity -> identity.role() == Role.PEER, InstantSource.fixed(now));
+                ca.certificate(), CLUSTER, identity -> identity.role() == NodeRole.PEER, InstantSource.fixed(now));
     }
 
     private static X509Certificate[] chain(X509Certificate... chain) {
@@ -65,7 +65,7 @@ class CertificateAuthorityTest {
 
     @Test
     void rejectsDisallowedRole() {
-        X509Certificate manager = issue(new NodeIdentity(CLUSTER, Role.MGMT, NodeId.of(6)));
+        X509Certificate manager = issue(new NodeIdentity(CLUSTER, NodeRole.MGMT, NodeId.of(6)));
         assertThrows(CertificateException.class, () -> trust(NOW).checkServerTrusted(chain(manager), "EC"));
     }
 

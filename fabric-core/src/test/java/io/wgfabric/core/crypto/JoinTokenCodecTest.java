@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Prefix;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +34,7 @@ class JoinTokenCodecTest {
     private final JoinToken token = new JoinToken(
             CLUSTER,
             TokenId.of(3),
-            Role.PEER,
+            NodeRole.PEER,
             NOW,
             NOW.plusSeconds(60),
             Bytes.of(new byte[32]),

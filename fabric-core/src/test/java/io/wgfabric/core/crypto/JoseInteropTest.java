@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.core.codec.Json;
 import java.io.File;
@@ -105,7 +105,7 @@ class JoseInteropTest {
                 .sign(new JoinToken(
                         cluster,
                         TokenId.of(7),
-                        Role.PEER,
+                        NodeRole.PEER,
                         Instant.now().minusSeconds(7_200),
                         Instant.now().plus(lifetime),
                         Bytes.of(new byte[32]),

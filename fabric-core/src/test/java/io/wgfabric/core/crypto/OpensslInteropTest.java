@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -59,7 +59,7 @@ class OpensslInteropTest {
         CertificateAuthority oldCa = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), now);
         KeyPair newCaKey = KeyPairs.generateP256();
         CertificateAuthority newCa = CertificateAuthority.create(CLUSTER, newCaKey, now);
-        NodeIdentity identity = new NodeIdentity(CLUSTER, Role.MGMT, NodeId.of(3));
+        NodeIdentity identity = new NodeIdentity(CLUSTER, NodeRole.MGMT, NodeId.of(3));
         String root = pem("old.pem", oldCa.certificate());
 
         String node = pem("node.pem", oldCa.issueNode(KeyPairs.generateP256().getPublic(), identity, now));

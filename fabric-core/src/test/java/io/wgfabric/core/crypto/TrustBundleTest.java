@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import java.security.KeyPair;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class TrustBundleTest {
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
     private static final ClusterId CLUSTER = ClusterId.of(7);
-    private static final NodeIdentity MANAGER = new NodeIdentity(CLUSTER, Role.MGMT, NodeId.of(5));
+    private static final NodeIdentity MANAGER = new NodeIdentity(CLUSTER, NodeRole.MGMT, NodeId.of(5));
 
     private final CertificateAuthority oldCa = createCa(NOW);
     private final KeyPair newCaKey = KeyPairs.generateP256();

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CaPin;
@@ -75,7 +75,7 @@ record FuzzCorpus(
         JoinToken token = new JoinToken(
                 CLUSTER,
                 TokenId.of(5),
-                Role.PEER,
+                NodeRole.PEER,
                 TIME,
                 TIME.plus(Duration.ofHours(1)),
                 CaPin.of(ca.certificate()),
@@ -92,8 +92,8 @@ record FuzzCorpus(
                 ascii(signed),
                 Bytes.of(tokenPair.getPublic().getEncoded()),
                 Certificates.createCsr(nodePair),
-                Certificates.encode(
-                        ca.issueNode(nodePair.getPublic(), new NodeIdentity(CLUSTER, Role.PEER, NodeId.of(9)), TIME)),
+                Certificates.encode(ca.issueNode(
+                        nodePair.getPublic(), new NodeIdentity(CLUSTER, NodeRole.PEER, NodeId.of(9)), TIME)),
                 Certificates.encode(signer),
                 Certificates.encode(ca.certificate()),
                 ascii(netmaps.sign(netmap)),

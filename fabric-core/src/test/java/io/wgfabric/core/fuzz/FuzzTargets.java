@@ -11,9 +11,9 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -127,10 +127,10 @@ final class FuzzTargets {
 
     private static TestStateMachine populatedCluster() {
         TestStateMachine commands = TestStateMachine.bootstrapped("10.0.0.0/24", "fd00::/64");
-        TokenId peers = commands.token(1, Role.PEER, 0);
-        TokenId managers = commands.token(2, Role.MGMT, 3);
-        commands.join(managers, 1, Role.MGMT).orThrow();
-        commands.join(managers, 2, Role.MGMT).orThrow();
+        TokenId peers = commands.token(1, NodeRole.PEER, 0);
+        TokenId managers = commands.token(2, NodeRole.MGMT, 3);
+        commands.join(managers, 1, NodeRole.MGMT).orThrow();
+        commands.join(managers, 2, NodeRole.MGMT).orThrow();
         commands.join(peers, 3).orThrow();
         commands.join(peers, 4).orThrow();
         commands.apply(TestStateMachine.SYSTEM, new InternalCommand.RaiseLevel(2));
@@ -257,7 +257,7 @@ final class FuzzTargets {
         JoinRequest request = new JoinRequest(
                 new RequestId("r1"),
                 text(corpus.token().toArray()),
-                Role.PEER,
+                NodeRole.PEER,
                 new NodeName("peer-1"),
                 TestStateMachine.keys(7),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1"), Address.parse("fd00::1")), 51820, 51821),
@@ -319,11 +319,11 @@ final class FuzzTargets {
         List<byte[]> envelopes = golden("command");
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
         List<Command> commands = List.of(
-                new TestStateMachine().createToken(7, Role.PEER, 1),
+                new TestStateMachine().createToken(7, NodeRole.PEER, 1),
                 new TestStateMachine().createTokenWithAddress(8, Address.parse("10.0.0.77")),
                 new Command.RevokeToken(TokenId.of(1), true),
-                TestStateMachine.joinNode(TokenId.of(1), 9, Role.PEER),
-                TestStateMachine.joinNode(TokenId.of(2), 10, Role.MGMT),
+                TestStateMachine.joinNode(TokenId.of(1), 9, NodeRole.PEER),
+                TestStateMachine.joinNode(TokenId.of(2), 10, NodeRole.MGMT),
                 new InternalCommand.UpdateNode(NodeId.of(3), endpoints, null),
                 new Command.RemoveNode(NodeId.of(2), "gone"),
                 new Command.QuarantineNode(NodeId.of(3), "lost"),
@@ -446,7 +446,7 @@ final class FuzzTargets {
                 RequestId::parse,
                 NodeName::parse,
                 TunnelStatus::parse,
-                Role::parse);
+                NodeRole::parse);
         for (Function<String, Object> parser : parsers) {
             try {
                 accepted |= parser.apply(text) != null;

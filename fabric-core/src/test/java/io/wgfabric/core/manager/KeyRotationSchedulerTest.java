@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Node;
@@ -39,7 +39,7 @@ class KeyRotationSchedulerTest {
     @BeforeEach
     void joinNodesSequentially() {
         commands.raiseLevel(FeatureLevels.LATEST);
-        TokenId token = commands.token(1, Role.PEER, 0);
+        TokenId token = commands.token(1, NodeRole.PEER, 0);
         for (long node = NODES; node >= 1; node--) {
             commands.now = commands.now.plusSeconds(1);
             commands.join(token, node).orThrow();

@@ -13,8 +13,8 @@ import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -92,8 +92,10 @@ class NodeExpiryAndRotationTest {
     private void joinEphemeral(@Nullable Duration grace) {
         TokenId token = TokenId.of(1);
         submit(new InternalCommand.CreateToken(
-                token, Role.PEER, null, Duration.ofDays(1), 0, new TreeSet<>(), null, true, null, grace));
-        submit(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), TestStateMachine.joinNode(token, 1, Role.PEER));
+                token, NodeRole.PEER, null, Duration.ofDays(1), 0, new TreeSet<>(), null, true, null, grace));
+        submit(
+                new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
+                TestStateMachine.joinNode(token, 1, NodeRole.PEER));
     }
 
     private void heartbeat() {
@@ -251,10 +253,10 @@ class NodeExpiryAndRotationTest {
 
     private void join(int nodes) {
         TokenId token = TokenId.of(1);
-        submit(new TestStateMachine().createToken(1, Role.PEER, nodes));
+        submit(new TestStateMachine().createToken(1, NodeRole.PEER, nodes));
         Actor holder = new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1");
         for (int node = 1; node <= nodes; node++) {
-            submit(holder, TestStateMachine.joinNode(token, node, Role.PEER));
+            submit(holder, TestStateMachine.joinNode(token, node, NodeRole.PEER));
         }
     }
 

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.log.InMemoryReplicatedLog;
@@ -64,11 +64,11 @@ class RaftVoterControllerTest {
     void bootstrap() {
         submit(TestStateMachine.SYSTEM, TestStateMachine.bootstrap("10.0.0.0/24"));
         TokenId token = TokenId.of(1);
-        submit(TestStateMachine.SYSTEM, new TestStateMachine().createToken(1, Role.MGMT, 3));
+        submit(TestStateMachine.SYSTEM, new TestStateMachine().createToken(1, NodeRole.MGMT, 3));
         for (int manager = 1; manager <= 3; manager++) {
             submit(
                     new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
-                    TestStateMachine.joinNode(token, manager, Role.MGMT));
+                    TestStateMachine.joinNode(token, manager, NodeRole.MGMT));
         }
     }
 

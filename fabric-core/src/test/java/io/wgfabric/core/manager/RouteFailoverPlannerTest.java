@@ -7,8 +7,8 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
@@ -65,10 +65,10 @@ class RouteFailoverPlannerTest {
     void bootstrap() {
         submit(TestStateMachine.bootstrap(POOL.toString()));
         submit(new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
-        submit(new TestStateMachine().createToken(1, Role.PEER, 2));
+        submit(new TestStateMachine().createToken(1, NodeRole.PEER, 2));
         for (int number = 1; number <= 2; number++) {
             NodeId node = NodeId.of(number);
-            submit(TestStateMachine.joinNode(TokenId.of(1), number, Role.PEER));
+            submit(TestStateMachine.joinNode(TokenId.of(1), number, NodeRole.PEER));
             submit(new InternalCommand.OfferRoutes(node, List.of(POOL, SITE)));
             submit(new Command.SetHub(node, true));
             submit(new Command.ApproveRoutes(node, List.of(SITE), true));
@@ -193,8 +193,8 @@ class RouteFailoverPlannerTest {
     @Test
     void bypassesSilentHubWhileAnotherIsOnline() {
         NodeId third = NodeId.of(3);
-        submit(new TestStateMachine().createToken(2, Role.PEER, 1));
-        submit(TestStateMachine.joinNode(TokenId.of(2), 3, Role.PEER));
+        submit(new TestStateMachine().createToken(2, NodeRole.PEER, 1));
+        submit(TestStateMachine.joinNode(TokenId.of(2), 3, NodeRole.PEER));
         submit(new InternalCommand.OfferRoutes(third, List.of(POOL)));
         submit(new Command.SetHub(third, true));
         submit(new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, null)));

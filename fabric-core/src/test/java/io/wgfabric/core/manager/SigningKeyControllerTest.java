@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.api.security.SigningKeyVersions;
@@ -92,7 +92,7 @@ class SigningKeyControllerTest {
     void keepsOldKeysWhileTheirTokensAreValid() {
         Duration lifetime = Duration.ofDays(300);
         submit(new InternalCommand.CreateToken(
-                TokenId.of(1), Role.PEER, null, lifetime, 0, new TreeSet<>(), null, false));
+                TokenId.of(1), NodeRole.PEER, null, lifetime, 0, new TreeSet<>(), null, false));
         for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.AUTHORITY}) {
             rotate(key);
         }

@@ -3,8 +3,8 @@ package io.wgfabric.core.netmap;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -45,7 +45,7 @@ public final class TestNetmaps {
         return new Member(
                 NodeId.of(number),
                 new NodeName("peer-" + number),
-                Role.PEER,
+                NodeRole.PEER,
                 List.of(
                         Address.parse("100.64." + number / 250 + "." + (1 + number % 250)),
                         Address.parse("fd77:1::" + (1 + number))),

@@ -15,8 +15,8 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
@@ -44,7 +44,7 @@ class AddressAllocationHandlerTest {
     @BeforeEach
     void setUp() {
         machine.raiseLevel(2);
-        token = machine.token(1, Role.PEER, 0);
+        token = machine.token(1, NodeRole.PEER, 0);
     }
 
     private CommandOutcome addPool(String pool) {
@@ -247,7 +247,7 @@ class AddressAllocationHandlerTest {
     void removedEphemeralNodeReleasesItsAddress() {
         TokenId ephemeralToken = TokenId.of(2);
         machine.commit(new InternalCommand.CreateToken(
-                ephemeralToken, Role.PEER, null, Duration.ofHours(1), 0, new TreeSet<>(), null, true));
+                ephemeralToken, NodeRole.PEER, null, Duration.ofHours(1), 0, new TreeSet<>(), null, true));
         machine.join(ephemeralToken, 1).orThrow();
         remove(1).orThrow();
 
@@ -277,7 +277,7 @@ class AddressAllocationHandlerTest {
 
         machine.commit(machine.createTokenWithAddress(3, Address.parse("10.0.0.2")));
         machine.now = machine.now.plus(Duration.ofHours(1));
-        TokenId newToken = machine.token(4, Role.PEER, 0);
+        TokenId newToken = machine.token(4, NodeRole.PEER, 0);
         assertEquals(AddressStatus.State.FREE, status("10.0.0.2").state());
         for (long node = 20; node < 33; node++) {
             machine.join(newToken, node).orThrow();

@@ -9,7 +9,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import java.util.HashSet;
@@ -24,7 +24,7 @@ class AddressAllocationTest {
     @Test
     void allocatesUniqueAddressesUntilPoolIsExhausted() {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/28", "fd00::/64");
-        TokenId token = machine.token(1, Role.PEER, 0);
+        TokenId token = machine.token(1, NodeRole.PEER, 0);
         Set<Address> seen = new HashSet<>();
         for (long i = 1; i <= 14; i++) {
             machine.join(token, i).orThrow();
@@ -39,7 +39,7 @@ class AddressAllocationTest {
     @Test
     void releasedAddressIsReusedOnlyAfterCoolDown() {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/30");
-        TokenId token = machine.token(1, Role.PEER, 0);
+        TokenId token = machine.token(1, NodeRole.PEER, 0);
         machine.join(token, 1).orThrow();
         machine.join(token, 2).orThrow();
         Address freed = machine.node(1).addresses().get(0);
@@ -47,7 +47,7 @@ class AddressAllocationTest {
         assertEquals(Reason.POOL_EXHAUSTED, reasonOf(machine.join(token, 3)));
 
         machine.now = machine.now.plus(ClusterLimits.ADDRESS_COOL_DOWN);
-        TokenId newToken = machine.token(2, Role.PEER, 0);
+        TokenId newToken = machine.token(2, NodeRole.PEER, 0);
         machine.join(newToken, 4).orThrow();
         assertEquals(List.of(freed), machine.node(4).addresses());
     }
@@ -55,7 +55,7 @@ class AddressAllocationTest {
     @Test
     void prefersUnusedAddressesOverReleasedOnes() {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-        TokenId token = machine.token(1, Role.PEER, 0);
+        TokenId token = machine.token(1, NodeRole.PEER, 0);
         machine.join(token, 1).orThrow();
         machine.commit(new Command.RemoveNode(NodeId.of(1), "gone"));
         machine.join(token, 2).orThrow();

@@ -10,7 +10,7 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -36,7 +36,7 @@ class AgentlessDeviceHandlerTest {
     @BeforeEach
     void setUp() {
         machine.raiseLevel(FeatureLevels.LATEST);
-        machine.joinManager(machine.token(1, Role.MGMT, 1), 1).orThrow();
+        machine.joinManager(machine.token(1, NodeRole.MGMT, 1), 1).orThrow();
         machine.commit(setGateways(100, 51_822));
     }
 
@@ -96,12 +96,12 @@ class AgentlessDeviceHandlerTest {
 
     @Test
     void tokenHolderCannotChooseTagsRoutesOrAddresses() {
-        TokenId token = machine.token(2, Role.DEVICE, 1);
+        TokenId token = machine.token(2, NodeRole.DEVICE, 1);
         Actor holder = new Actor(Actor.Kind.TOKEN, token.text(), "");
         assertRejected(Reason.NOT_ALLOWED, holder, add(device(2)));
         assertRejected(Reason.NOT_ALLOWED, holder, add(token, device(2, "192.168.7.0/24")));
         assertRejected(Reason.NOT_ALLOWED, holder, add(token, device(2, "10.0.0.77")));
-        assertRejected(Reason.TOKEN_WRONG_ROLE, holder, TestStateMachine.joinNode(token, 2, Role.PEER));
+        assertRejected(Reason.TOKEN_WRONG_ROLE, holder, TestStateMachine.joinNode(token, 2, NodeRole.PEER));
         machine.commit(holder, add(token, device(2)));
         assertEquals(Set.of(), machine.node(2).tags());
         assertRejected(Reason.TOKEN_USED_UP, holder, add(token, device(3)));

@@ -9,7 +9,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
@@ -111,11 +111,11 @@ class CaKeyRotationTest {
 
     @Test
     void retiringOldCaRevokesTokensThatPinIt() {
-        TokenId oldToken = machine.token(1, Role.PEER, 2);
+        TokenId oldToken = machine.token(1, NodeRole.PEER, 2);
         machine.commit(rotation(2));
         machine.commit(activate(SigningKeyType.AUTHORITY, 2));
         machine.now = machine.now.plusSeconds(1);
-        TokenId newToken = machine.token(2, Role.PEER, 2);
+        TokenId newToken = machine.token(2, NodeRole.PEER, 2);
         machine.join(oldToken, 1).orThrow();
 
         machine.commit(retire(SigningKeyType.AUTHORITY, 1));

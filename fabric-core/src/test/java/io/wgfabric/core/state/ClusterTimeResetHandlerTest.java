@@ -16,10 +16,10 @@ import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.Node;
@@ -59,13 +59,13 @@ class ClusterTimeResetHandlerTest {
     @ValueSource(strings = {"PT61S", "PT48H", "PT438000H"})
     void unsynchronizedProposerDoesNotAdvanceTime(Duration ahead) {
         machine.raiseLevel(FeatureLevels.CLUSTER_TIME);
-        TokenId token = machine.token(1, Role.PEER, 5);
+        TokenId token = machine.token(1, NodeRole.PEER, 5);
         Instant skewedTime = START.plus(ahead);
 
         machine.apply(new CommandEnvelope(
-                        skewedTime, SYSTEM, new RequestId("old"), machine.createToken(2, Role.PEER, 1)))
+                        skewedTime, SYSTEM, new RequestId("old"), machine.createToken(2, NodeRole.PEER, 1)))
                 .orThrow();
-        propose("unknown", CommandEnvelope.UNKNOWN_TIME, START, machine.createToken(3, Role.PEER, 1))
+        propose("unknown", CommandEnvelope.UNKNOWN_TIME, START, machine.createToken(3, NodeRole.PEER, 1))
                 .orThrow();
 
         assertEquals(START, machine.state.time());
@@ -78,7 +78,7 @@ class ClusterTimeResetHandlerTest {
         machine.raiseLevel(2);
         Instant skewedTime = START.plus(Duration.ofDays(2));
         machine.apply(new CommandEnvelope(
-                        skewedTime, SYSTEM, new RequestId("old"), machine.createToken(2, Role.PEER, 1)))
+                        skewedTime, SYSTEM, new RequestId("old"), machine.createToken(2, NodeRole.PEER, 1)))
                 .orThrow();
 
         assertEquals(skewedTime, machine.state.time());
@@ -90,7 +90,7 @@ class ClusterTimeResetHandlerTest {
     @Test
     void storedOutcomesExpireByClusterUptime() {
         machine.raiseLevel(FeatureLevels.CLUSTER_TIME);
-        CommandOutcome first = propose("first", START, START, machine.createToken(1, Role.PEER, 1));
+        CommandOutcome first = propose("first", START, START, machine.createToken(1, NodeRole.PEER, 1));
         IdempotencyTable full = machine.state.requests();
         for (int i = full.order().size(); i < ClusterLimits.MAX_RETAINED_OUTCOMES; i++) {
             full = full.plus(
@@ -102,9 +102,9 @@ class ClusterTimeResetHandlerTest {
         machine.state = ClusterStateFixtures.with(machine.state, full);
 
         Instant jumped = START.plusSeconds(61);
-        Command next = machine.createToken(2, Role.PEER, 1);
+        Command next = machine.createToken(2, NodeRole.PEER, 1);
         assertEquals(Reason.TOO_MANY_REQUESTS, reasonOf(propose("next", jumped, START.plusSeconds(1), next)));
-        assertEquals(first, propose("first", jumped, START.plusSeconds(1), machine.createToken(1, Role.PEER, 1)));
+        assertEquals(first, propose("first", jumped, START.plusSeconds(1), machine.createToken(1, NodeRole.PEER, 1)));
         assertInstanceOf(
                 CommandOutcome.Accepted.class,
                 propose("next", CommandEnvelope.UNKNOWN_TIME, START.plus(ClusterLimits.OUTCOME_RETENTION), next));
@@ -118,14 +118,14 @@ class ClusterTimeResetHandlerTest {
     @CsvSource({"2, 3", "2, 10", "10, 10"})
     void setTimeRepairsTimestampsFromWrongClock(int initialLevel, int repairLevel) {
         machine.raiseLevel(initialLevel);
-        TokenId earlierToken = machine.token(1, Role.PEER, 9);
+        TokenId earlierToken = machine.token(1, NodeRole.PEER, 9);
         for (int node = 1; node <= 3; node++) {
             machine.join(earlierToken, node).orThrow();
         }
         machine.commit(new Command.QuarantineNode(NodeId.of(2), "five days", Duration.ofDays(5)));
         Instant until = Objects.requireNonNull(machine.node(2).status().until());
         machine.now = Instant.parse("2076-01-01T00:00:00Z");
-        TokenId laterToken = machine.token(2, Role.PEER, 1);
+        TokenId laterToken = machine.token(2, NodeRole.PEER, 1);
         machine.commit(machine.createTokenWithAddress(3, Address.parse("10.0.0.77")));
         machine.commit(new Command.QuarantineNode(NodeId.of(1), "two hours", Duration.ofHours(2)));
         machine.commit(new InternalCommand.EndQuarantine(NodeId.of(2), until));
@@ -157,7 +157,7 @@ class ClusterTimeResetHandlerTest {
                 .noneMatch(hold -> hold.until().isAfter(machine.now.plus(HOUR))));
         assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)));
         machine.now = machine.now.plus(HOUR);
-        machine.token(4, Role.PEER, 1);
+        machine.token(4, NodeRole.PEER, 1);
         assertEquals(Token.State.EXPIRED, stateOf(earlierToken));
         assertNotNull(machine.state.find(NodeId.of(1)).orElseThrow().status().until());
     }

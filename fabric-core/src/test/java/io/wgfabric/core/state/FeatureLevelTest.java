@@ -15,8 +15,8 @@ import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
@@ -37,14 +37,14 @@ import org.junit.jupiter.api.Test;
 /** Tests that the cluster's feature level (cluster protocol version) rises only once all managers support it. */
 class FeatureLevelTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-    private final TokenId token = machine.token(1, Role.MGMT, 5);
+    private final TokenId token = machine.token(1, NodeRole.MGMT, 5);
 
     private static ManagerEndpoints services(@Nullable Integer level) {
         return new ManagerEndpoints("m:7443", "m:7800", level, null);
     }
 
     private CommandOutcome join(long id, @Nullable Integer level) {
-        Command join = TestStateMachine.joinNode(token, id, Role.MGMT, services(level));
+        Command join = TestStateMachine.joinNode(token, id, NodeRole.MGMT, services(level));
         return machine.apply(new Actor(Actor.Kind.TOKEN, token.text(), ""), join);
     }
 
@@ -111,7 +111,7 @@ class FeatureLevelTest {
     @Test
     void peerJoinsRegardlessOfFeatureLevel() {
         raise(2).orThrow();
-        machine.join(machine.token(2, Role.PEER, 1), 9).orThrow();
+        machine.join(machine.token(2, NodeRole.PEER, 1), 9).orThrow();
         assertEquals(2, level());
     }
 

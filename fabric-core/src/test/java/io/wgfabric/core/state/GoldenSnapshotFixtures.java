@@ -20,9 +20,9 @@ import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -120,7 +120,7 @@ public final class GoldenSnapshotFixtures {
                 NodeId.of(77),
                 new NodeName("gone"),
                 new TreeSet<>(),
-                new Node.Enrollment(Role.PEER, List.of(), TOKEN, TIME, false, null),
+                new Node.Enrollment(NodeRole.PEER, List.of(), TOKEN, TIME, false, null),
                 new Node.Status(Node.State.PENDING, TIME, "waits for approval", null, operator),
                 new Node.KeyState(new NodePublicKeys(key(6), key(7)), null, null),
                 new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
@@ -208,7 +208,7 @@ public final class GoldenSnapshotFixtures {
                 NodeId.of(9),
                 new NodeName("shop-7"),
                 new TreeSet<>(),
-                new Node.Enrollment(Role.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90)),
+                new Node.Enrollment(NodeRole.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90)),
                 new Node.Status(Node.State.ACTIVE, TIME, "joined", null, null),
                 new Node.KeyState(new NodePublicKeys(key(9), key(9)), null, null),
                 new Node.Connectivity(
@@ -226,7 +226,7 @@ public final class GoldenSnapshotFixtures {
                 NODE,
                 new NodeName("m1"),
                 new TreeSet<>(List.of("core")),
-                new Node.Enrollment(Role.MGMT, managerAddresses, TOKEN, TIME, false, null),
+                new Node.Enrollment(NodeRole.MGMT, managerAddresses, TOKEN, TIME, false, null),
                 new Node.Status(Node.State.ACTIVE, LATER, "joined", null, null),
                 new Node.KeyState(KEYS, null, new KeyRotation(KeyRotation.Phase.REKEY_SPARE, TIME, new Revision(40))),
                 new Node.Connectivity(ENDPOINTS, SERVICES, null));
@@ -234,7 +234,7 @@ public final class GoldenSnapshotFixtures {
                 NodeId.of(0x7fff_ffff_ffff_ffffL),
                 new NodeName("p1"),
                 new TreeSet<>(),
-                new Node.Enrollment(Role.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null),
+                new Node.Enrollment(NodeRole.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null),
                 new Node.Status(Node.State.QUARANTINED, LATER, "lost", null, null),
                 new Node.KeyState(new NodePublicKeys(key(4), key(5)), null, null),
                 new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
@@ -273,7 +273,7 @@ public final class GoldenSnapshotFixtures {
         Address address = Address.parse("10.80.0.1");
         TreeSet<NodeId> nodes = new TreeSet<>(List.of(NODE));
         Token used =
-                new Token(TOKEN, Role.MGMT, TIME, TIME, LATER, 2, 1, tags, address, true, LATER, nodes, null, null);
+                new Token(TOKEN, NodeRole.MGMT, TIME, TIME, LATER, 2, 1, tags, address, true, LATER, nodes, null, null);
         Token unlimited = unlimitedToken(5, false, null, null);
         return TreePMap.singleton(used.id(), used).plus(unlimited.id(), unlimited);
     }
@@ -283,7 +283,20 @@ public final class GoldenSnapshotFixtures {
         TokenId id = TokenId.of(number);
         TreeSet<String> tags = new TreeSet<>();
         return new Token(
-                id, Role.PEER, TIME, TIME, LATER, 0, 0, tags, null, ephemeral, null, new TreeSet<>(), approval, grace);
+                id,
+                NodeRole.PEER,
+                TIME,
+                TIME,
+                LATER,
+                0,
+                0,
+                tags,
+                null,
+                ephemeral,
+                null,
+                new TreeSet<>(),
+                approval,
+                grace);
     }
 
     private static AddressAllocator addresses(TreePMap<Address, NodeId> leases, List<Prefix> pools) {

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
@@ -48,7 +48,7 @@ class HubAndSpokeNetmapTest {
     @BeforeEach
     void setUpHubAndTwoSpokes() {
         machine.raiseLevel(FeatureLevels.LATEST);
-        token = machine.token(1, Role.PEER, 0);
+        token = machine.token(1, NodeRole.PEER, 0);
         for (int node = 1; node <= 3; node++) {
             machine.join(token, node).orThrow();
         }
@@ -85,7 +85,7 @@ class HubAndSpokeNetmapTest {
 
     @Test
     void spokeNetmapContainsOnlyHubsManagersAndItself() {
-        machine.joinManager(machine.token(2, Role.MGMT, 1), 9).orThrow();
+        machine.joinManager(machine.token(2, NodeRole.MGMT, 1), 9).orThrow();
         assertTrue(members(netmapFor(2)).contains(NodeId.of(9)));
         assertTrue(members(netmapFor(2)).containsAll(Set.of(NodeId.of(1), NodeId.of(2))));
         assertFalse(members(netmapFor(2)).contains(NodeId.of(3)));

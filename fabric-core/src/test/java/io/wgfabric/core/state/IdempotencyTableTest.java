@@ -10,9 +10,9 @@ import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.state.model.CommandEnvelope;
@@ -74,7 +74,7 @@ class IdempotencyTableTest {
     void fullTableRejectsNewCommandsButServesRetries() {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
         CommandEnvelope first = new CommandEnvelope(
-                START, TestStateMachine.SYSTEM, new RequestId("first"), machine.createToken(1, Role.PEER, 1));
+                START, TestStateMachine.SYSTEM, new RequestId("first"), machine.createToken(1, NodeRole.PEER, 1));
         CommandOutcome firstOutcome = machine.apply(first);
         int firstIndex = 1_000;
         IdempotencyTable full = addOutcomes(
@@ -83,7 +83,7 @@ class IdempotencyTableTest {
         assertEquals(ClusterLimits.MAX_RETAINED_OUTCOMES, full.order().size());
 
         CommandEnvelope second = new CommandEnvelope(
-                START, TestStateMachine.SYSTEM, new RequestId("second"), machine.createToken(2, Role.PEER, 1));
+                START, TestStateMachine.SYSTEM, new RequestId("second"), machine.createToken(2, NodeRole.PEER, 1));
         FabricStateMachine.ApplyResult rejected = apply(before, second);
         assertSame(Reason.TOO_MANY_REQUESTS, TestStateMachine.reasonOf(rejected.outcome()));
         assertSame(before, rejected.state(), "the state must be unchanged so that the request ID can be retried");

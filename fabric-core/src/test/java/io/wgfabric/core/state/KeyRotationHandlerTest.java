@@ -11,7 +11,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
@@ -25,7 +25,7 @@ class KeyRotationHandlerTest {
 
     @BeforeEach
     void joinThreeNodes() {
-        TokenId token = machine.token(1, Role.PEER, 0);
+        TokenId token = machine.token(1, NodeRole.PEER, 0);
         for (long i = 1; i <= 3; i++) {
             machine.join(token, i).orThrow();
         }

@@ -13,8 +13,8 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import java.io.IOException;
@@ -93,7 +93,7 @@ class LegacyMessageTemplatesTest {
     @Test
     void wordingChangesWithTheFeatureLevelButRetriesKeepTheirOutcome() {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-        machine.join(machine.token(1, Role.PEER, 0), 1).orThrow();
+        machine.join(machine.token(1, NodeRole.PEER, 0), 1).orThrow();
         Command approval = new Command.ApproveNode(NodeId.of(1));
         machine.raiseLevel(FeatureLevels.REVISED_MESSAGES - 1);
         CommandOutcome before = machine.apply(SYSTEM, new RequestId("before"), approval);

@@ -13,9 +13,9 @@ import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -56,9 +56,9 @@ class MalformedCommandTest {
                         new TreeMap<>(),
                         new TreeMap<>(),
                         new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32]))),
-                new TestStateMachine().createToken(5, Role.PEER, 1),
+                new TestStateMachine().createToken(5, NodeRole.PEER, 1),
                 new Command.RevokeToken(TokenId.of(1), true),
-                TestStateMachine.joinNode(TokenId.of(1), 9, Role.PEER),
+                TestStateMachine.joinNode(TokenId.of(1), 9, NodeRole.PEER),
                 new InternalCommand.UpdateNode(NodeId.of(1), endpoints, null),
                 new Command.RemoveNode(NodeId.of(1), "gone"),
                 new Command.QuarantineNode(NodeId.of(1), "lost"),
@@ -93,7 +93,7 @@ class MalformedCommandTest {
     @MethodSource("commands")
     void missingFieldNeverMakesStateMachineThrow(Command command) {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-        TokenId token = machine.token(1, Role.PEER, 0);
+        TokenId token = machine.token(1, NodeRole.PEER, 0);
         machine.join(token, 1).orThrow();
         machine.commit(new Command.RotateNodeKey(NodeId.of(1)));
         CommandEnvelope envelope = new CommandEnvelope(machine.now, SYSTEM, new RequestId("damaged"), command);
@@ -152,7 +152,7 @@ class MalformedCommandTest {
     @Test
     void requestIdsAreScopedToActor() {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-        TokenId token = machine.token(1, Role.PEER, 0);
+        TokenId token = machine.token(1, NodeRole.PEER, 0);
         machine.join(token, 1).orThrow();
         RequestId id = new RequestId("rotation:" + NodeId.of(1) + ":MOVE_OUT:57");
         Actor peer = peerActor(1);

@@ -11,7 +11,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
@@ -27,7 +27,7 @@ class NodeApprovalTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
     private final TokenId token = TokenId.of(1);
 
-    private CommandOutcome createApprovalToken(Role role) {
+    private CommandOutcome createApprovalToken(NodeRole role) {
         return machine.apply(
                 SYSTEM,
                 new InternalCommand.CreateToken(
@@ -41,7 +41,7 @@ class NodeApprovalTest {
 
     private void joinPending() {
         machine.raiseLevel(FeatureLevels.LATEST);
-        createApprovalToken(Role.PEER).orThrow();
+        createApprovalToken(NodeRole.PEER).orThrow();
         machine.join(token, 1).orThrow();
     }
 
@@ -103,19 +103,19 @@ class NodeApprovalTest {
     @Test
     void managerTokenCannotRequireApproval() {
         machine.raiseLevel(FeatureLevels.LATEST);
-        assertEquals(Reason.INVALID, reasonOf(createApprovalToken(Role.MGMT)));
+        assertEquals(Reason.INVALID, reasonOf(createApprovalToken(NodeRole.MGMT)));
     }
 
     @Test
     void approvalRequiresFeatureLevelTwo() {
-        assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(createApprovalToken(Role.PEER)));
+        assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(createApprovalToken(NodeRole.PEER)));
     }
 
     @Test
     void falseApprovalFlagEqualsDefault() {
-        InternalCommand.CreateToken plain = machine.createToken(1, Role.PEER, 1);
+        InternalCommand.CreateToken plain = machine.createToken(1, NodeRole.PEER, 1);
         var explicit = new InternalCommand.CreateToken(
-                plain.token(), Role.PEER, null, plain.ttl(), 1, plain.tags(), null, false, false, null);
+                plain.token(), NodeRole.PEER, null, plain.ttl(), 1, plain.tags(), null, false, false, null);
         assertEquals(plain, explicit);
         assertEquals(1, plain.contentFeatureLevel());
     }

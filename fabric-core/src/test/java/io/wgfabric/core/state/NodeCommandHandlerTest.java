@@ -12,7 +12,7 @@ import io.wgfabric.api.Command.TagNode;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.Node;
@@ -31,7 +31,7 @@ class NodeCommandHandlerTest {
     @BeforeEach
     void joinTwoPeers() {
         machine.raiseLevel(FeatureLevels.LATEST);
-        token = machine.token(1, Role.PEER, 0);
+        token = machine.token(1, NodeRole.PEER, 0);
         machine.join(token, 1).orThrow();
         machine.join(token, 2).orThrow();
     }
@@ -69,16 +69,16 @@ class NodeCommandHandlerTest {
 
     @Test
     void onlyReplacementOfEphemeralNodeInheritsItsAddress() {
-        InternalCommand.CreateToken template = machine.createToken(7, Role.PEER, 0);
+        InternalCommand.CreateToken template = machine.createToken(7, NodeRole.PEER, 0);
         machine.commit(new InternalCommand.CreateToken(
-                template.token(), Role.PEER, null, template.ttl(), 0, template.tags(), null, true));
+                template.token(), NodeRole.PEER, null, template.ttl(), 0, template.tags(), null, true));
         machine.join(template.token(), 5).orThrow();
         Address address = machine.node(5).addresses().get(0);
         machine.commit(new Command.RemoveNode(NodeId.of(5), "gone"));
         machine.join(token, 6).orThrow();
         assertNotEquals(address, machine.node(6).addresses().get(0));
 
-        InternalCommand.JoinNode join = TestStateMachine.joinNode(template.token(), 7, Role.PEER);
+        InternalCommand.JoinNode join = TestStateMachine.joinNode(template.token(), 7, NodeRole.PEER);
         machine.commit(new InternalCommand.JoinNode(
                 join.token(), join.node(), join.role(), new NodeName("node5"), join.keys(), join.endpoints(), null));
         assertEquals(address, machine.node(7).addresses().get(0));
@@ -104,7 +104,7 @@ class NodeCommandHandlerTest {
         assertEquals(before.addresses(), machine.node(1).addresses());
         machine.commit(new Command.QuarantineNode(NodeId.of(1), "lost"));
         assertEquals(Reason.NODE_WRONG_STATE, rejectionReason(new RenewNode(NodeId.of(1))));
-        TokenId managerToken = machine.token(2, Role.MGMT, 1);
+        TokenId managerToken = machine.token(2, NodeRole.MGMT, 1);
         machine.joinManager(managerToken, 3).orThrow();
         assertEquals(Reason.INVALID, rejectionReason(new RenewNode(NodeId.of(3))));
     }

@@ -12,7 +12,7 @@ import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
@@ -29,7 +29,7 @@ class NodeQuarantineHandlerTest {
 
     private TokenId joinPeersAtLatestLevel(int count) {
         machine.raiseLevel(FeatureLevels.LATEST);
-        TokenId token = machine.token(1, Role.PEER, 0);
+        TokenId token = machine.token(1, NodeRole.PEER, 0);
         for (int i = 1; i <= count; i++) {
             machine.join(token, i).orThrow();
         }
@@ -103,14 +103,14 @@ class NodeQuarantineHandlerTest {
 
     @Test
     void timedQuarantineRequiresFeatureLevelTwo() {
-        machine.join(machine.token(1, Role.PEER, 1), 1).orThrow();
+        machine.join(machine.token(1, NodeRole.PEER, 1), 1).orThrow();
         machine.assertRejects(Reason.LEVEL_TOO_LOW, SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS));
     }
 
     @Test
     void cascadeAfterSnapshotRestoreQuarantinesOnlyNodesOfThatToken() {
         TokenId bulkToken = joinPeersAtLatestLevel(300);
-        TokenId smallToken = machine.token(2, Role.PEER, 0);
+        TokenId smallToken = machine.token(2, NodeRole.PEER, 0);
         for (int i = 301; i <= 310; i++) {
             machine.join(smallToken, i).orThrow();
         }

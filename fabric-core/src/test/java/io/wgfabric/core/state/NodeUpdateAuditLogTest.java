@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.security.Actor;
@@ -29,7 +29,7 @@ class NodeUpdateAuditLogTest {
     @Test
     void frequentNodeUpdatesDoNotEvictAdministrativeEntries() {
         machine.raiseLevel(FeatureLevels.PRIVILEGE_SEPARATION);
-        machine.join(machine.token(4, Role.PEER, 1), 5).orThrow();
+        machine.join(machine.token(4, NodeRole.PEER, 1), 5).orThrow();
         List<AuditEntry> adminEntries = List.copyOf(machine.state.auditEntries());
 
         for (int i = 0; i < ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES + 10; i++) {
@@ -46,7 +46,7 @@ class NodeUpdateAuditLogTest {
 
     @Test
     void usesSingleAuditLogBelowFeatureLevelFour() {
-        machine.join(machine.token(4, Role.PEER, 1), 5).orThrow();
+        machine.join(machine.token(4, NodeRole.PEER, 1), 5).orThrow();
         changeEndpoint(1);
 
         assertEquals(

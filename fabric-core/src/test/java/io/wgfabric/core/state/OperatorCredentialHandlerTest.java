@@ -8,8 +8,8 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
@@ -46,16 +46,18 @@ class OperatorCredentialHandlerTest {
     void userAccessRequiresProviderAndFollowsAccessLevel() {
         machine.raiseLevel(FeatureLevels.LATEST);
         Actor admin = Actor.user(AccessLevel.ADMIN, "alice", "");
-        machine.assertRejects(Reason.NOT_ALLOWED, admin, machine.createToken(7, Role.PEER, 1));
+        machine.assertRejects(Reason.NOT_ALLOWED, admin, machine.createToken(7, NodeRole.PEER, 1));
 
         machine.commit(operator(1), new Command.SetIdentityProvider(GoldenFileFixtures.PROVIDER));
 
         machine.commit(admin, create(2, "second", AccessLevel.VIEWER));
         Actor operator = Actor.user(AccessLevel.OPERATOR, "admin:bob", "");
-        machine.commit(operator, machine.createToken(7, Role.PEER, 1));
+        machine.commit(operator, machine.createToken(7, NodeRole.PEER, 1));
         machine.assertRejects(Reason.NOT_ALLOWED, operator, new Command.SetIdentityProvider(null));
         machine.assertRejects(
-                Reason.NOT_ALLOWED, Actor.user(AccessLevel.VIEWER, "carol", ""), machine.createToken(8, Role.PEER, 1));
+                Reason.NOT_ALLOWED,
+                Actor.user(AccessLevel.VIEWER, "carol", ""),
+                machine.createToken(8, NodeRole.PEER, 1));
     }
 
     @Test
@@ -63,8 +65,8 @@ class OperatorCredentialHandlerTest {
         machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
         machine.commit(operator(1), create(3, "third", AccessLevel.VIEWER));
 
-        machine.commit(operator(2), machine.createToken(7, Role.PEER, 1));
-        machine.assertRejects(Reason.NOT_ALLOWED, operator(3), machine.createToken(8, Role.PEER, 1));
+        machine.commit(operator(2), machine.createToken(7, NodeRole.PEER, 1));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(3), machine.createToken(8, NodeRole.PEER, 1));
     }
 
     @ParameterizedTest
@@ -83,17 +85,17 @@ class OperatorCredentialHandlerTest {
     @Test
     void onlyAdminOrManagerCanAdmitManagers() {
         machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
-        machine.apply(operator(2), machine.createToken(6, Role.MGMT, 9)).orThrow(); // allowed below feature level 4
+        machine.apply(operator(2), machine.createToken(6, NodeRole.MGMT, 9)).orThrow(); // allowed below feature level 4
         machine.raiseLevel(FeatureLevels.PRIVILEGE_SEPARATION);
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
         machine.joinManager(TokenId.of(6), 20).orThrow();
         machine.joinManager(TokenId.of(6), 21).orThrow();
-        InternalCommand.CreateToken create = machine.createToken(7, Role.MGMT, 1);
+        InternalCommand.CreateToken create = machine.createToken(7, NodeRole.MGMT, 1);
 
         machine.assertRejects(Reason.NOT_ALLOWED, operator(2), create);
-        machine.commit(operator(2), machine.createToken(8, Role.PEER, 1));
+        machine.commit(operator(2), machine.createToken(8, NodeRole.PEER, 1));
         machine.commit(manager, create);
-        machine.commit(operator(1), machine.createToken(9, Role.MGMT, 1));
+        machine.commit(operator(1), machine.createToken(9, NodeRole.MGMT, 1));
 
         machine.commit(operator(2), new Command.QuarantineNode(NodeId.of(21), "suspicious", null));
         Command release = new Command.ReleaseNode(NodeId.of(21));
@@ -104,7 +106,7 @@ class OperatorCredentialHandlerTest {
     /** Tests that a manager cannot revoke an admin credential. It can create one, in case the only one is lost. */
     @Test
     void managerCanCreateButNotRevokeAdmins() {
-        machine.commit(machine.createToken(6, Role.MGMT, 1));
+        machine.commit(machine.createToken(6, NodeRole.MGMT, 1));
         machine.joinManager(TokenId.of(6), 20).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
         machine.assertRejects(Reason.NOT_ALLOWED, manager, create(2, "second", AccessLevel.ADMIN));
@@ -119,7 +121,7 @@ class OperatorCredentialHandlerTest {
         machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
         machine.commit(operator(1), revoke(2));
 
-        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), machine.createToken(7, Role.PEER, 1));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), machine.createToken(7, NodeRole.PEER, 1));
         assertFalse(machine.state.operators().containsKey(OperatorId.of(2)));
         machine.assertRejects(Reason.OPERATOR_UNKNOWN, operator(1), revoke(2));
     }

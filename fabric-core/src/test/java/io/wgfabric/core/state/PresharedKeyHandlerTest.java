@@ -13,7 +13,7 @@ import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
@@ -47,7 +47,7 @@ class PresharedKeyHandlerTest {
     @BeforeEach
     void joinOnePeer() {
         machine.raiseLevel(FeatureLevels.LATEST);
-        token = machine.token(1, Role.PEER, 0);
+        token = machine.token(1, NodeRole.PEER, 0);
         machine.join(token, 1).orThrow();
     }
 
@@ -157,7 +157,7 @@ class PresharedKeyHandlerTest {
 
     @Test
     void ignoresPskGenerationSuppliedByJoiningNode() {
-        var join = TestStateMachine.joinNode(token, 7, Role.PEER);
+        var join = TestStateMachine.joinNode(token, 7, NodeRole.PEER);
         assertEquals(join.keys(), TestStateMachine.keys(7).withGeneration(0));
         NodePublicKeys keys = TestStateMachine.keys(7).withGeneration(9);
         assertEquals(

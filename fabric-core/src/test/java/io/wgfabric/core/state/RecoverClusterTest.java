@@ -14,8 +14,8 @@ import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -35,10 +35,10 @@ class RecoverClusterTest {
 
     @BeforeEach
     void joinThreeManagersAndTwoPeers() {
-        TokenId managerToken = machine.token(1, Role.MGMT, 0);
-        TokenId peerToken = machine.token(2, Role.PEER, 0);
+        TokenId managerToken = machine.token(1, NodeRole.MGMT, 0);
+        TokenId peerToken = machine.token(2, NodeRole.PEER, 0);
         for (long manager = 1; manager <= 3; manager++) {
-            machine.join(managerToken, manager, Role.MGMT).orThrow();
+            machine.join(managerToken, manager, NodeRole.MGMT).orThrow();
         }
         machine.join(peerToken, 8).orThrow();
         machine.join(peerToken, 9).orThrow();
@@ -168,6 +168,6 @@ class RecoverClusterTest {
     }
 
     private static InternalCommand.JoinNode joinWithoutToken(long id) {
-        return TestStateMachine.joinNode(null, id, Role.MGMT, new ManagerEndpoints("m:7443", "m:7800"));
+        return TestStateMachine.joinNode(null, id, NodeRole.MGMT, new ManagerEndpoints("m:7443", "m:7800"));
     }
 }

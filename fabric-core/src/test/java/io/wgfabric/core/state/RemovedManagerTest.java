@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.state.model.FabricState;
 import org.junit.jupiter.api.Test;
@@ -15,20 +15,20 @@ import org.junit.jupiter.api.Test;
 class RemovedManagerTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/16");
 
-    private void join(long node, Role role) {
+    private void join(long node, NodeRole role) {
         machine.join(machine.token(node, role, 1), node, role).orThrow();
     }
 
-    private void joinAndRemove(long node, Role role) {
+    private void joinAndRemove(long node, NodeRole role) {
         join(node, role);
         machine.commit(new Command.RemoveNode(NodeId.of(node), "test"));
     }
 
     @Test
     void snapshotPreservesRemovedManagers() {
-        join(1, Role.MGMT);
-        joinAndRemove(2, Role.MGMT);
-        joinAndRemove(3, Role.PEER);
+        join(1, NodeRole.MGMT);
+        joinAndRemove(2, NodeRole.MGMT);
+        joinAndRemove(3, NodeRole.PEER);
         FabricState restored = StateCodec.decodeState(StateCodec.encode(machine.state));
         assertEquals(machine.state, restored);
         assertTrue(restored.removed().managers().containsKey(NodeId.of(2)));
@@ -40,9 +40,9 @@ class RemovedManagerTest {
 
     @Test
     void evictsOldestRemovedManagerAtLimit() {
-        join(1, Role.MGMT);
+        join(1, NodeRole.MGMT);
         for (int i = 0; i <= ClusterLimits.MAX_REMOVED_MANAGERS; i++) {
-            joinAndRemove(10 + i, Role.MGMT);
+            joinAndRemove(10 + i, NodeRole.MGMT);
         }
         assertEquals(
                 ClusterLimits.MAX_REMOVED_MANAGERS,

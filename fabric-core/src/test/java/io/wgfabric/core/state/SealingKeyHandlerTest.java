@@ -9,8 +9,8 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.security.Actor;
@@ -30,7 +30,7 @@ class SealingKeyHandlerTest {
     private static final Bytes MANAGER_KEY = Bytes.of(new byte[ManagerEndpoints.KEY_BYTES]);
 
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-    private final TokenId token = machine.token(1, Role.MGMT, 9);
+    private final TokenId token = machine.token(1, NodeRole.MGMT, 9);
 
     @BeforeEach
     void setUp() {
@@ -43,7 +43,7 @@ class SealingKeyHandlerTest {
 
     private void join(long id, @Nullable Bytes key) {
         ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", 2, key);
-        machine.commit(TestStateMachine.joinNode(token, id, Role.MGMT, services));
+        machine.commit(TestStateMachine.joinNode(token, id, NodeRole.MGMT, services));
     }
 
     private static SortedMap<String, Bytes> secrets(String... names) {

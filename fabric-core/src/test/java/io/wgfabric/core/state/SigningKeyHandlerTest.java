@@ -11,7 +11,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.SigningKeyType;
@@ -80,11 +80,11 @@ class SigningKeyHandlerTest {
 
     @Test
     void retiringKeyRevokesTokensItSigned() {
-        TokenId oldToken = machine.token(1, Role.PEER, 1);
+        TokenId oldToken = machine.token(1, NodeRole.PEER, 1);
         machine.commit(ADMIN, rotate(2));
         machine.commit(activate(2));
         machine.now = machine.now.plusSeconds(1);
-        TokenId newToken = machine.token(2, Role.PEER, 1);
+        TokenId newToken = machine.token(2, NodeRole.PEER, 1);
 
         machine.commit(ADMIN, retire(1));
 

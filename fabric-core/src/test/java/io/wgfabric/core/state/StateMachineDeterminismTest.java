@@ -9,8 +9,8 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -71,7 +71,7 @@ class StateMachineDeterminismTest {
     static CommandEnvelope randomEnvelope(Random random, TestStateMachine machine, int i) {
         TokenId token = TokenId.of(random.nextInt(12));
         NodeId node = NodeId.of(random.nextInt(90));
-        Role role = random.nextInt(8) == 0 ? Role.MGMT : Role.PEER;
+        NodeRole role = random.nextInt(8) == 0 ? NodeRole.MGMT : NodeRole.PEER;
         Actor actor = TestStateMachine.SYSTEM;
         Command command;
         switch (random.nextInt(12)) {

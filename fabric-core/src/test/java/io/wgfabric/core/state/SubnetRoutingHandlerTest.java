@@ -12,7 +12,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -40,7 +40,7 @@ class SubnetRoutingHandlerTest {
     @BeforeEach
     void joinTwoPeersWithoutEndpoints() {
         machine.raiseLevel(FeatureLevels.LATEST);
-        TokenId token = machine.token(1, Role.PEER, 0);
+        TokenId token = machine.token(1, NodeRole.PEER, 0);
         machine.join(token, 1).orThrow();
         machine.join(token, 2).orThrow();
         setEndpoints(1);
@@ -105,9 +105,9 @@ class SubnetRoutingHandlerTest {
 
     @Test
     void managerIsHubByDefault() {
-        TokenId token = machine.token(2, Role.MGMT, 0);
+        TokenId token = machine.token(2, NodeRole.MGMT, 0);
         ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null);
-        machine.commit(TestStateMachine.joinNode(token, 3, Role.MGMT, services));
+        machine.commit(TestStateMachine.joinNode(token, 3, NodeRole.MGMT, services));
         assertTrue(member(3).isHub());
         setHub(3, false).orThrow();
         assertFalse(member(3).isHub());

@@ -11,9 +11,9 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -113,41 +113,41 @@ public final class TestStateMachine {
         return new Actor(Actor.Kind.PEER, NodeId.of(node).text(), "");
     }
 
-    public TokenId token(long id, Role role, int uses) {
+    public TokenId token(long id, NodeRole role, int uses) {
         commit(createToken(id, role, uses));
         return TokenId.of(id);
     }
 
-    public InternalCommand.CreateToken createToken(long id, Role role, int uses) {
+    public InternalCommand.CreateToken createToken(long id, NodeRole role, int uses) {
         return new InternalCommand.CreateToken(
                 TokenId.of(id), role, null, Duration.ofHours(1), uses, Collections.emptySortedSet(), null, false);
     }
 
     public InternalCommand.CreateToken createTokenWithAddress(long id, Address address) {
         return new InternalCommand.CreateToken(
-                TokenId.of(id), Role.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), address, false);
+                TokenId.of(id), NodeRole.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), address, false);
     }
 
     public CommandOutcome join(TokenId token, long node) {
-        return join(token, node, Role.PEER);
+        return join(token, node, NodeRole.PEER);
     }
 
-    public CommandOutcome join(TokenId token, long node, Role role) {
+    public CommandOutcome join(TokenId token, long node, NodeRole role) {
         return apply(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, role));
     }
 
     public CommandOutcome joinManager(TokenId token, long node) {
         ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null);
         return apply(
-                new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, Role.MGMT, services));
+                new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, NodeRole.MGMT, services));
     }
 
-    public static InternalCommand.JoinNode joinNode(TokenId token, long node, Role role) {
-        return joinNode(token, node, role, role == Role.MGMT ? new ManagerEndpoints("m:7443", "m:7800") : null);
+    public static InternalCommand.JoinNode joinNode(TokenId token, long node, NodeRole role) {
+        return joinNode(token, node, role, role == NodeRole.MGMT ? new ManagerEndpoints("m:7443", "m:7800") : null);
     }
 
     static InternalCommand.JoinNode joinNode(
-            @Nullable TokenId token, long node, Role role, @Nullable ManagerEndpoints services) {
+            @Nullable TokenId token, long node, NodeRole role, @Nullable ManagerEndpoints services) {
         NodeName name = new NodeName("node" + node);
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
         return new InternalCommand.JoinNode(token, NodeId.of(node), role, name, keys(node), endpoints, services);

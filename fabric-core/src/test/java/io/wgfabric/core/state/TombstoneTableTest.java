@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Actor;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class TombstoneTableTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/8");
-    private TokenId token = machine.token(1, Role.PEER, 0);
+    private TokenId token = machine.token(1, NodeRole.PEER, 0);
 
     private void joinAndRemove(long id) {
         machine.join(token, id).orThrow();
@@ -59,7 +59,7 @@ class TombstoneTableTest {
     @Test
     void expiredTombstoneIsHiddenThenEvictedOnNextRemoval() {
         joinAndRemove(1);
-        token = machine.token(2, Role.PEER, 0);
+        token = machine.token(2, NodeRole.PEER, 0);
         machine.join(token, 2).orThrow();
         machine.now = machine.now.plus(ClusterLimits.TOMBSTONE_RETENTION).minusMillis(1);
         Command update =

@@ -2,7 +2,7 @@ package io.wgfabric.jgroups.partition;
 
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedStateMachine;
-import io.wgfabric.jgroups.JGroupsLog;
+import io.wgfabric.jgroups.RaftReplicatedLog;
 import io.wgfabric.jgroups.TestCertificateAuthority;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -36,14 +36,14 @@ final class LoadGeneratingRaftMember {
     private static final int COMMAND_BYTES = 8 << 10;
     static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    private final JGroupsLog log;
+    private final RaftReplicatedLog log;
     private final int number;
     private final int members;
     private final CountingReplica counter = new CountingReplica();
     private volatile boolean writing;
     private long tick;
 
-    private LoadGeneratingRaftMember(JGroupsLog log, int number, int members) {
+    private LoadGeneratingRaftMember(RaftReplicatedLog log, int number, int members) {
         this.log = log;
         this.number = number;
         this.members = members;
@@ -64,7 +64,7 @@ final class LoadGeneratingRaftMember {
         List<InetSocketAddress> addresses = IntStream.rangeClosed(1, members)
                 .mapToObj(i -> new InetSocketAddress(NamespaceTestNetwork.address(i), PORT))
                 .toList();
-        JGroupsLog.Builder builder = JGroupsLog.builder()
+        RaftReplicatedLog.Builder builder = RaftReplicatedLog.builder()
                 .cluster("lines")
                 .self(id(number))
                 .bind(addresses.get(number - 1))

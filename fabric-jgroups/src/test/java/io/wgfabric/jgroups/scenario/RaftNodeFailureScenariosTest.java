@@ -12,9 +12,9 @@ import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.jgroups.CommandRecordingReplica;
-import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.jgroups.LoopbackRaftClusterConfig;
 import io.wgfabric.jgroups.RaftMemberProcess;
+import io.wgfabric.jgroups.RaftReplicatedLog;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,13 +38,13 @@ class RaftNodeFailureScenariosTest {
 
     private final LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("live");
 
-    private JGroupsLog startMember(String id, Path directory, CommandRecordingReplica replica) {
-        JGroupsLog log = members.newLog(id, directory);
+    private RaftReplicatedLog startMember(String id, Path directory, CommandRecordingReplica replica) {
+        RaftReplicatedLog log = members.newLog(id, directory);
         log.start(replica);
         return log;
     }
 
-    private static void awaitLeader(JGroupsLog log, String leader) {
+    private static void awaitLeader(RaftReplicatedLog log, String leader) {
         await().atMost(TIMEOUT).until(() -> leader.equals(log.status().leader()));
     }
 
@@ -57,10 +57,10 @@ class RaftNodeFailureScenariosTest {
     void s18_leaderWithFullDiskHaltsAndRecoversConsistently(@TempDir Path directory) throws Exception {
         CommandRecordingReplica replicaOfB = new CommandRecordingReplica();
         try (DiskFullTestMount disk = DiskFullTestMount.mount(directory.resolve("a"));
-                JGroupsLog b = startMember("b", directory, replicaOfB);
-                JGroupsLog c = startMember("c", directory, new CommandRecordingReplica())) {
+                RaftReplicatedLog b = startMember("b", directory, replicaOfB);
+                RaftReplicatedLog c = startMember("c", directory, new CommandRecordingReplica())) {
             CommandRecordingReplica replicaOfA = new CommandRecordingReplica();
-            try (JGroupsLog a = startMember("a", directory, replicaOfA)) {
+            try (RaftReplicatedLog a = startMember("a", directory, replicaOfA)) {
                 awaitLeader(b, "a");
                 awaitLeader(c, "a");
                 get(a.addVoter("b", TIMEOUT));
@@ -78,7 +78,7 @@ class RaftNodeFailureScenariosTest {
             }
             disk.free();
             CommandRecordingReplica restartedReplica = new CommandRecordingReplica();
-            try (JGroupsLog a = startMember("a", directory, restartedReplica)) {
+            try (RaftReplicatedLog a = startMember("a", directory, restartedReplica)) {
                 get(a.barrier(TIMEOUT));
                 get(b.barrier(TIMEOUT));
                 assertEquals(replicaOfB.commands(), restartedReplica.commands());
@@ -91,8 +91,8 @@ class RaftNodeFailureScenariosTest {
         CommandRecordingReplica replicaOfB = new CommandRecordingReplica();
         CommandRecordingReplica replicaOfC = new CommandRecordingReplica();
         try (RaftMemberProcess a = members.startProcess("a", directory);
-                JGroupsLog b = startMember("b", directory, replicaOfB);
-                JGroupsLog c = startMember("c", directory, replicaOfC)) {
+                RaftReplicatedLog b = startMember("b", directory, replicaOfB);
+                RaftReplicatedLog c = startMember("c", directory, replicaOfC)) {
             awaitLeader(b, "a");
             awaitLeader(c, "a");
             get(c.addVoter("b", TIMEOUT));

@@ -7,8 +7,8 @@ import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
@@ -39,7 +39,7 @@ final class JoinTokenResource {
         CreateTokenRequest body = exchange.parseBody(CreateTokenRequest.class);
         TokenIssuer issuer = context.tokens();
         exchange.noStore();
-        CompletionStage<?> ready = Role.DEVICE.text().equals(body.role())
+        CompletionStage<?> ready = NodeRole.DEVICE.text().equals(body.role())
                 ? context.devices().ensureGateways(false)
                 : CompletableFuture.completedStage(null);
         CompletionStage<TokenIssuer.IssuedToken> issued =
@@ -49,7 +49,7 @@ final class JoinTokenResource {
 
     /** Builds the response for a new token. A device cannot run the CLI, so its user gets a link to the web UI. */
     private TokenInfo.CreateTokenResponse createdResponse(TokenIssuer.IssuedToken issued) {
-        if (issued.token().role() != Role.DEVICE) {
+        if (issued.token().role() != NodeRole.DEVICE) {
             return TokenInfo.CreateTokenResponse.of(row(issued.token()), issued.text());
         }
         String link = "https://" + context.apiAddress() + WebUiAssets.PATH + "#join=" + issued.text();

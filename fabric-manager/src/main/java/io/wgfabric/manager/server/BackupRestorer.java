@@ -125,7 +125,7 @@ public final class BackupRestorer {
         try {
             ClusterKeyring keyring =
                     ClusterKeyring.open(OfflineStateLoader.viewOf(state), sealer, environment.certificateLifetime());
-            FirstManagerIdentity manager = FirstManagerIdentity.prepare(keyring, environment.clock());
+            BootstrapManagerIdentity manager = BootstrapManagerIdentity.prepare(keyring, environment.clock());
             Path keyPath = directory.sealingKey(settings);
             SealingKeyFile keyFile = SealingKeyFile.create(keyPath, sealingKey, environment.passphrase());
             directory.markKeyFileCreated(keyPath);

@@ -32,10 +32,10 @@ final class ClusterBootstrap {
     private final byte[] sealingKey;
     private final OperatorCredential admin;
     private final BootstrapCluster bootstrap;
-    private final FirstManagerIdentity manager;
+    private final BootstrapManagerIdentity manager;
 
     private ClusterBootstrap(
-            byte[] sealingKey, OperatorCredential admin, BootstrapCluster bootstrap, FirstManagerIdentity manager) {
+            byte[] sealingKey, OperatorCredential admin, BootstrapCluster bootstrap, BootstrapManagerIdentity manager) {
         this.sealingKey = sealingKey;
         this.admin = admin;
         this.bootstrap = bootstrap;
@@ -54,7 +54,7 @@ final class ClusterBootstrap {
         try (FabricStateReplica scratch = FabricStateReplica.open(new InMemoryReplicatedLog(), clock)) {
             BootstrapCommandSubmitter.submit(scratch, ACTOR, "init:bootstrap", bootstrap);
             ClusterKeyring keyring = ClusterKeyring.open(scratch.view(), sealer, environment.certificateLifetime());
-            return new ClusterBootstrap(sealingKey, admin, bootstrap, FirstManagerIdentity.prepare(keyring, clock));
+            return new ClusterBootstrap(sealingKey, admin, bootstrap, BootstrapManagerIdentity.prepare(keyring, clock));
         }
     }
 

@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.netmap.Netmap;
@@ -38,7 +38,7 @@ final class ManagerAddressBook {
     /** Records the managers' names from a netmap. The replicated state may have none before there is a quorum. */
     void addNames(Netmap netmap) {
         netmap.members().stream()
-                .filter(member -> member.role() == Role.MGMT)
+                .filter(member -> member.role() == NodeRole.MGMT)
                 .forEach(member -> names.put(member.id().text(), member.name().text()));
     }
 

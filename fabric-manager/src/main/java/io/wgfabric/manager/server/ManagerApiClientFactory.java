@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
@@ -196,6 +196,6 @@ public final class ManagerApiClientFactory {
 
     private static ClusterTrustManager managerTrust(Supplier<TrustBundle> trustBundle, ClusterId cluster) {
         return new ClusterTrustManager(
-                trustBundle, cluster, identity -> identity.role() == Role.MGMT, InstantSource.system());
+                trustBundle, cluster, identity -> identity.role() == NodeRole.MGMT, InstantSource.system());
     }
 }

@@ -7,7 +7,7 @@ import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
@@ -126,7 +126,7 @@ final class ManagerLauncher {
      * and identity.
      */
     static void joinInitial(
-            FirstManagerIdentity manager,
+            BootstrapManagerIdentity manager,
             FabricStateReplica fabric,
             Actor actor,
             DataDirectory directory,
@@ -148,7 +148,7 @@ final class ManagerLauncher {
             ServerSettings settings, String token, List<HostPort> managers, AdvertisedAddresses advertised) {
         return new JoinClient.JoinOptions(
                 token,
-                Role.MGMT,
+                NodeRole.MGMT,
                 new NodeName(settings.name()),
                 settings.tunnel() ? settings.interfaceName() : null,
                 settings.wireguardPort(),

@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
@@ -52,7 +52,7 @@ final class ManagerRemovalDetector {
         ClusterTrustManager trust = new ClusterTrustManager(
                 credentials::trustBundle,
                 identity.cluster(),
-                remote -> remote.role() == Role.MGMT && !remote.node().equals(identity.node()),
+                remote -> remote.role() == NodeRole.MGMT && !remote.node().equals(identity.node()),
                 fabric.clock());
         StateVersion storedVersion;
         try {

@@ -8,8 +8,8 @@ import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
@@ -227,7 +227,10 @@ public final class QuorumRecovery implements AutoCloseable {
     private SSLContext managerTls() throws IOException {
         ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
         return credentials.sslContext(new ClusterTrustManager(
-                credentials::trustBundle, identity.cluster(), other -> other.role() == Role.MGMT, environment.clock()));
+                credentials::trustBundle,
+                identity.cluster(),
+                other -> other.role() == NodeRole.MGMT,
+                environment.clock()));
     }
 
     /** Starts the quorum recovery. Persists a new epoch number, which permanently fences off the old managers. */

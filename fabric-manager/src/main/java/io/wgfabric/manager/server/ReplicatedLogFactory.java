@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.jgroups.JGroupsLog;
+import io.wgfabric.jgroups.RaftReplicatedLog;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ public interface ReplicatedLogFactory {
      */
     String SNAPSHOT_ENTRIES_PROPERTY = "fabric.snapshot.entries";
 
-    /** The log size in bytes that triggers a snapshot, equal to the default of {@link JGroupsLog}. */
+    /** The log size in bytes that triggers a snapshot, equal to the default of {@link RaftReplicatedLog}. */
     long SNAPSHOT_BYTES = 32L << 20;
 
     int HEARTBEATS_PER_TIMEOUT = 5;
@@ -72,8 +72,8 @@ public interface ReplicatedLogFactory {
                 builder(config).timing(electionTimeout, electionTimeout.dividedBy(HEARTBEATS_PER_TIMEOUT)), config);
     }
 
-    private static JGroupsLog.Builder builder(LogConfig config) {
-        return JGroupsLog.builder()
+    private static RaftReplicatedLog.Builder builder(LogConfig config) {
+        return RaftReplicatedLog.builder()
                 .cluster(config.cluster().text())
                 .epoch(config.epoch())
                 .self(config.self().text())
@@ -86,7 +86,7 @@ public interface ReplicatedLogFactory {
                 .allowedSources(config.sourceFilter());
     }
 
-    private static ReplicatedLog build(JGroupsLog.Builder builder, LogConfig config) {
+    private static ReplicatedLog build(RaftReplicatedLog.Builder builder, LogConfig config) {
         Integer entries = Integer.getInteger(SNAPSHOT_ENTRIES_PROPERTY);
         if (entries != null) {
             builder.snapshotEvery(entries, SNAPSHOT_BYTES, entries / 10);

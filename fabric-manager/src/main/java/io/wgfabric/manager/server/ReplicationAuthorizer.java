@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.NodeIdentity;
@@ -28,7 +28,7 @@ final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
 
     @Override
     public boolean test(NodeIdentity identity) {
-        return identity.role() == Role.MGMT && isAllowed(identity.node());
+        return identity.role() == NodeRole.MGMT && isAllowed(identity.node());
     }
 
     /**

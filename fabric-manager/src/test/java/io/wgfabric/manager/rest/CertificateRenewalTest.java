@@ -13,7 +13,7 @@ import io.wgfabric.api.Command.RenewNode;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
@@ -75,7 +75,7 @@ class CertificateRenewalTest extends ManagerTestBase {
         X509Certificate renewedCertificate = certificateIn(response);
         manager.clock.advance(LIFETIME.dividedBy(2).plusMinutes(1));
         assertEquals(
-                new NodeIdentity(manager.context.keyring().cluster(), Role.PEER, node.id()),
+                new NodeIdentity(manager.context.keyring().cluster(), NodeRole.PEER, node.id()),
                 NodeIdentity.of(renewedCertificate).orElseThrow());
         assertStatus(401, client(node).send("GET", "/v1/netmap"));
         assertStatus(200, client(node.keyPair(), renewedCertificate).send("GET", "/v1/netmap"));
@@ -159,7 +159,7 @@ class CertificateRenewalTest extends ManagerTestBase {
                 CertificateAuthority.create(cluster, KeyPairs.generateP256(), manager.clock.instant());
         KeyPair keyPair = KeyPairs.generateP256();
         X509Certificate forged = foreignCa.issueNode(
-                keyPair.getPublic(), new NodeIdentity(cluster, Role.PEER, node.id()), manager.clock.instant());
+                keyPair.getPublic(), new NodeIdentity(cluster, NodeRole.PEER, node.id()), manager.clock.instant());
         SSLContext tls = TlsContexts.context(
                 keyPair.getPrivate(), forged, foreignCa.certificate(), manager.trustIgnoringExpiry());
 
@@ -178,7 +178,7 @@ class CertificateRenewalTest extends ManagerTestBase {
         TestManager.JoinedNode node = manager.join("p1");
         KeyPair keyPair = KeyPairs.generateP256();
         Instant tomorrow = manager.clock.instant().plus(Duration.ofDays(1));
-        NodeIdentity identity = new NodeIdentity(manager.context.keyring().cluster(), Role.PEER, node.id());
+        NodeIdentity identity = new NodeIdentity(manager.context.keyring().cluster(), NodeRole.PEER, node.id());
         X509Certificate notYetValid = manager.context.keyring().ca().issueNode(keyPair.getPublic(), identity, tomorrow);
         TestResponse response = client(keyPair, notYetValid).send("GET", "/v1/netmap");
         assertStatus(401, response);
@@ -217,7 +217,7 @@ class CertificateRenewalTest extends ManagerTestBase {
         Set<Instant> dueTimes = new HashSet<>();
         for (int i = 0; i < 20; i++) {
             X509Certificate certificate =
-                    ca.issueNode(keyPair.getPublic(), new NodeIdentity(cluster, Role.PEER, NodeId.of(i)), now);
+                    ca.issueNode(keyPair.getPublic(), new NodeIdentity(cluster, NodeRole.PEER, NodeId.of(i)), now);
             Instant due = CertificateRenewalPolicy.dueAt(certificate);
             assertTrue(!due.isBefore(now.plus(LIFETIME.dividedBy(2))), due.toString());
             assertTrue(!due.isAfter(now.plus(LIFETIME.multipliedBy(2).dividedBy(3))), due.toString());

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.Node;
@@ -52,7 +52,7 @@ class JoinTokenSecurityTest extends ManagerTestBase {
     // Netmaker: an expired token with remaining uses was treated as valid.
     @Test
     void rejectsExpiredTokenWithRemainingUses() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(Role.PEER, 100);
+        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 100);
         assertStatus(200, join(token.text()));
         manager.clock.advance(Duration.ofHours(2));
 
@@ -63,7 +63,7 @@ class JoinTokenSecurityTest extends ManagerTestBase {
     // headscale #158: deleting a node made its key usable again.
     @Test
     void removingNodeDoesNotRestoreTokenUse() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(Role.PEER, 1);
+        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 1);
         JoinRequest first = peerJoinRequest(token.text(), null);
         JoinResponse joined = Json.mapper().readValue(postJoin(first).body(), JoinResponse.class);
         NodeId node = joined.node().id();
@@ -98,7 +98,7 @@ class JoinTokenSecurityTest extends ManagerTestBase {
     // CVE-2026-38651: the signature of a JWT was not checked.
     @Test
     void rejectsForgedToken() throws Exception {
-        String valid = manager.issueToken(Role.PEER, 0).text();
+        String valid = manager.issueToken(NodeRole.PEER, 0).text();
         String[] parts = valid.split("\\.", -1);
         String claims = new String(Base64.getUrlDecoder().decode(parts[1]), StandardCharsets.UTF_8);
         String otherClaims = claims.replaceFirst("\"jti\":\"[^\"]*\"", "\"jti\":\"" + TokenId.of(77) + "\"");
@@ -127,7 +127,7 @@ class JoinTokenSecurityTest extends ManagerTestBase {
     @Test
     void rejectsTokenWithWrongAudienceIssuerOrType() throws Exception {
         PrivateKey key = tokenKey();
-        String valid = manager.issueToken(Role.PEER, 0).text().split("\\.", -1)[1];
+        String valid = manager.issueToken(NodeRole.PEER, 0).text().split("\\.", -1)[1];
         String claims = new String(Base64.getUrlDecoder().decode(valid), StandardCharsets.UTF_8);
         assertEquals(200, join(sign(claims, "EdDSA", key, TYPE)).status(), "unmodified claims should be accepted");
 
@@ -150,7 +150,7 @@ class JoinTokenSecurityTest extends ManagerTestBase {
 
     /** Extracts the token signing key from the cluster state. Joins as a manager to be able to decrypt it. */
     private PrivateKey tokenKey() throws Exception {
-        Bytes sealingKey = manager.join("m2", Role.MGMT).joinResponse().sealingKey();
+        Bytes sealingKey = manager.join("m2", NodeRole.MGMT).joinResponse().sealingKey();
         SecretCipher cipher =
                 new SecretCipher(Objects.requireNonNull(sealingKey).toArray());
         byte[] decrypted = cipher.unseal(

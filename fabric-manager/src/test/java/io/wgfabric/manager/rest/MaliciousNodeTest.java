@@ -10,8 +10,8 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -102,7 +102,7 @@ class MaliciousNodeTest extends ManagerTestBase {
     @Test
     void rejectsWireGuardKeyOfOtherNode() throws Exception {
         NodePublicKeys victimKeys = manager.join("first").joinResponse().node().keys();
-        String token = manager.issueToken(Role.PEER, 0).text();
+        String token = manager.issueToken(NodeRole.PEER, 0).text();
         PublicKey unusedKey = TestManager.newKey();
         for (NodePublicKeys taken : List.of(
                 new NodePublicKeys(victimKeys.main(), unusedKey),
@@ -147,7 +147,7 @@ class MaliciousNodeTest extends ManagerTestBase {
         assertEquals(3, assigned.size(), "expected one address per node");
 
         // A node has no way to request more addresses, and an address cannot be assigned to a second node.
-        ObjectNode withAllowedIps = request(manager.issueToken(Role.PEER, 1).text());
+        ObjectNode withAllowedIps = request(manager.issueToken(NodeRole.PEER, 1).text());
         withAllowedIps.putArray("allowedIps").add("0.0.0.0/0");
         assertProblem("invalid", join(withAllowedIps));
         Address taken = node.joinResponse().node().addresses().get(0);
@@ -161,7 +161,7 @@ class MaliciousNodeTest extends ManagerTestBase {
         TestManager.JoinedNode peer = manager.join("peer");
         CertificateAuthority ca = manager.context.keyring().ca();
         KeyPair renewed = KeyPairs.generateP256();
-        NodeIdentity identity = new NodeIdentity(manager.context.keyring().cluster(), Role.PEER, peer.id());
+        NodeIdentity identity = new NodeIdentity(manager.context.keyring().cluster(), NodeRole.PEER, peer.id());
         TestRestClient second = new TestRestClient(
                 manager.port(),
                 TlsContexts.context(

@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.FabricStateView;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
@@ -41,7 +41,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class NodeJoinResourceTest extends ManagerTestBase {
-    private static JoinRequest request(String token, Role role) {
+    private static JoinRequest request(String token, NodeRole role) {
         return TestManager.joinRequest(token, role, null, KeyPairs.generateP256());
     }
 
@@ -65,7 +65,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
     @Test
     void managerReceivesSealingKeyAndReplicationAddresses() throws Exception {
-        JoinResponse joinResponse = manager.join("m2", Role.MGMT).joinResponse();
+        JoinResponse joinResponse = manager.join("m2", NodeRole.MGMT).joinResponse();
 
         assertNotNull(joinResponse.sealingKey());
         assertEquals(List.of("127.0.0.1:2"), joinResponse.replication());
@@ -103,8 +103,8 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
     @Test
     void retryReturnsSameNodeWithoutConsumingTokenAgain() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(Role.PEER, 5);
-        JoinRequest request = request(token.text(), Role.PEER);
+        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 5);
+        JoinRequest request = request(token.text(), NodeRole.PEER);
 
         JoinResponse first = Json.mapper().readValue(postJoin(request).body(), JoinResponse.class);
         JoinResponse second = Json.mapper().readValue(postJoin(request).body(), JoinResponse.class);
@@ -115,11 +115,11 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
     @Test
     void singleUseTokenAdmitsOneOfConcurrentJoins() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(Role.PEER, 1);
+        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 1);
         ExecutorService clients = Executors.newFixedThreadPool(8);
         List<Future<TestResponse>> responses = new ArrayList<>();
         for (int i = 0; i < 16; i++) {
-            responses.add(clients.submit(() -> postJoin(request(token.text(), Role.PEER))));
+            responses.add(clients.submit(() -> postJoin(request(token.text(), NodeRole.PEER))));
         }
         List<String> rejections = new ArrayList<>();
         for (Future<TestResponse> response : responses) {
@@ -140,15 +140,15 @@ class NodeJoinResourceTest extends ManagerTestBase {
      */
     @Test
     void excessRejectionsAreAggregatedAndRetriesStillSucceed() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(Role.PEER, 1);
+        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 1);
         KeyPair keyPair = KeyPairs.generateP256();
-        JoinRequest winner = TestManager.joinRequest(token.text(), Role.PEER, null, keyPair);
+        JoinRequest winner = TestManager.joinRequest(token.text(), NodeRole.PEER, null, keyPair);
         TestResponse admitted = postJoin(winner);
         assertStatus(200, admitted);
         int excess = 20;
         TestRestClient anonymous = manager.anonymousClient();
         for (int i = 0; i < RejectedRequestAuditor.MAX_AUDITED_PER_TOKEN + excess; i++) {
-            JoinRequest loser = TestManager.joinRequest(token.text(), Role.PEER, null, keyPair);
+            JoinRequest loser = TestManager.joinRequest(token.text(), NodeRole.PEER, null, keyPair);
             assertProblem("token-used-up", anonymous.send("POST", "/v1/join", loser));
         }
 
@@ -167,7 +167,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
         assertEquals(200, retry.status(), "retrying the successful join should succeed");
         assertEquals(admitted.json().path("node"), retry.json().path("node"));
         TestResponse withOtherToken =
-                postJoin(request(manager.issueToken(Role.PEER, 1).text(), Role.PEER));
+                postJoin(request(manager.issueToken(NodeRole.PEER, 1).text(), NodeRole.PEER));
         assertEquals(200, withOtherToken.status(), "joining with another token should succeed");
     }
 
@@ -196,67 +196,67 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
     @Test
     void rejectsMalformedToken() throws Exception {
-        assertRejected("token-malformed", 403, request("nonsense", Role.PEER));
+        assertRejected("token-malformed", 403, request("nonsense", NodeRole.PEER));
     }
 
     @Test
     void rejectsTamperedToken() throws Exception {
-        String token = manager.issueToken(Role.PEER, 1).text();
+        String token = manager.issueToken(NodeRole.PEER, 1).text();
         int middle = token.lastIndexOf('.') + 10;
         char other = token.charAt(middle) == 'A' ? 'B' : 'A';
         String altered = token.substring(0, middle) + other + token.substring(middle + 1);
 
-        assertRejected("token-malformed", 403, request(altered, Role.PEER));
+        assertRejected("token-malformed", 403, request(altered, NodeRole.PEER));
     }
 
     @Test
     void rejectsTokenFromOtherCluster() throws Exception {
         try (TestManager other = TestManager.start()) {
-            String token = other.issueToken(Role.PEER, 1).text();
-            assertRejected("token-wrong-cluster", 403, request(token, Role.PEER));
+            String token = other.issueToken(NodeRole.PEER, 1).text();
+            assertRejected("token-wrong-cluster", 403, request(token, NodeRole.PEER));
         }
     }
 
     @Test
     void rejectsExpiredToken() throws Exception {
-        String token = manager.issueToken(Role.PEER, 1).text();
+        String token = manager.issueToken(NodeRole.PEER, 1).text();
         manager.clock.advance(Duration.ofHours(2));
 
-        assertRejected("token-expired", 403, request(token, Role.PEER));
+        assertRejected("token-expired", 403, request(token, NodeRole.PEER));
     }
 
     @Test
     void rejectsRevokedToken() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(Role.PEER, 1);
+        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 1);
         manager.submit(new RevokeToken(token.token().id(), false));
 
-        assertRejected("token-revoked", 403, request(token.text(), Role.PEER));
+        assertRejected("token-revoked", 403, request(token.text(), NodeRole.PEER));
     }
 
     @Test
     void rejectsExhaustedToken() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(Role.PEER, 1);
-        assertStatus(200, postJoin(request(token.text(), Role.PEER)));
+        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 1);
+        assertStatus(200, postJoin(request(token.text(), NodeRole.PEER)));
 
-        assertRejected("token-used-up", 403, request(token.text(), Role.PEER));
+        assertRejected("token-used-up", 403, request(token.text(), NodeRole.PEER));
     }
 
     @Test
     void rejectsManagerWithPeerToken() throws Exception {
-        String token = manager.issueToken(Role.PEER, 1).text();
-        assertRejected("token-wrong-role", 403, request(token, Role.MGMT));
+        String token = manager.issueToken(NodeRole.PEER, 1).text();
+        assertRejected("token-wrong-role", 403, request(token, NodeRole.MGMT));
     }
 
     @Test
     void rejectsDuplicateName() throws Exception {
         manager.join("twin");
-        String token = manager.issueToken(Role.PEER, 1).text();
+        String token = manager.issueToken(NodeRole.PEER, 1).text();
         assertRejected("name-taken", 409, peerJoinRequest(token, "twin"));
     }
 
     @Test
     void reportsUnknownFieldByName() throws Exception {
-        String token = manager.issueToken(Role.PEER, 1).text();
+        String token = manager.issueToken(NodeRole.PEER, 1).text();
         String json = Json.mapper().writeValueAsString(peerJoinRequest(token, "new"));
 
         TestResponse response = postJoin("{\"surprise\":1," + json.substring(1));

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.wire.Heartbeat;
@@ -37,7 +37,7 @@ class NodeLifecycleTest extends ManagerTestBase {
     }
 
     private void join(String token, String name) throws Exception {
-        manager.join(name, Role.PEER, token);
+        manager.join(name, NodeRole.PEER, token);
     }
 
     private BufferedReader watch(TestManager.JoinedNode node) throws Exception {
@@ -206,7 +206,7 @@ class NodeLifecycleTest extends ManagerTestBase {
         Instant notBefore = Instant.now().plusSeconds(3600);
         JsonNode token = createToken(Map.of("role", "peer", "notBefore", notBefore, "ttlSeconds", 600));
         KeyPair keyPair = KeyPairs.generateP256();
-        Object request = TestManager.joinRequest(token.path("token").asString(), Role.PEER, "early", keyPair);
+        Object request = TestManager.joinRequest(token.path("token").asString(), NodeRole.PEER, "early", keyPair);
 
         TestResponse early = postJoin(request);
         assertStatus(403, early);
@@ -231,7 +231,7 @@ class NodeLifecycleTest extends ManagerTestBase {
         JsonNode mgmt = createToken(Map.of("role", "mgmt"));
         String foreign;
         try (TestManager other = TestManager.start()) {
-            foreign = other.issueToken(Role.PEER, 1).text();
+            foreign = other.issueToken(NodeRole.PEER, 1).text();
         }
         String valid = createToken(Map.of("role", "peer")).path("token").asString();
         Map<String, String> expectedSlugs = Map.ofEntries(

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.manager.rest.openapi.OpenApiGenerator;
@@ -79,7 +79,7 @@ class OpenApiContractTest extends ManagerTestBase {
             Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
             manager.context.presence().recordHeartbeat(node, heartbeat);
             pairs.add(TunnelStatus.direct(node, null)); // null: the handshake age would change between responses
-            manager.issueToken(Role.PEER, 1);
+            manager.issueToken(NodeRole.PEER, 1);
         }
         Heartbeat withPairs =
                 new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 3, null, null, null, null, null, pairs);
@@ -171,7 +171,7 @@ class OpenApiContractTest extends ManagerTestBase {
             SampleRequests.prepare(route, node, manager);
             return new AuthorizedCaller(manager.operatorClient(), node);
         }
-        TestManager.JoinedNode node = manager.join(null, Role.PEER);
+        TestManager.JoinedNode node = manager.join(null, NodeRole.PEER);
         SampleRequests.prepare(route, node.id(), manager);
         return new AuthorizedCaller(manager.clientFor(node), node.id());
     }

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;
@@ -98,7 +98,7 @@ class OperatorApiTest extends ManagerTestBase {
     @Test
     void paginatesTokenList() throws Exception {
         for (int i = 0; i < 5; i++) {
-            manager.issueToken(Role.PEER, 1);
+            manager.issueToken(NodeRole.PEER, 1);
         }
         List<String> ids = new ArrayList<>();
         String after = "";
@@ -193,8 +193,8 @@ class OperatorApiTest extends ManagerTestBase {
 
     @Test
     void rejectsManagerRemovalThatLosesQuorum() throws Exception {
-        String second = manager.join("m2", Role.MGMT).id().text();
-        String third = manager.join("m3", Role.MGMT).id().text();
+        String second = manager.join("m2", NodeRole.MGMT).id().text();
+        String third = manager.join("m3", NodeRole.MGMT).id().text();
         fakeVoters(List.of(second, third), Set.of(second));
 
         for (String name : List.of("m1", "m2")) {
@@ -209,7 +209,7 @@ class OperatorApiTest extends ManagerTestBase {
 
     @Test
     void removesManagerIfQuorumRemains() throws Exception {
-        String second = manager.join("m2", Role.MGMT).id().text();
+        String second = manager.join("m2", NodeRole.MGMT).id().text();
         fakeVoters(List.of(second), Set.of(second));
 
         assertStatus(204, manager.operatorClient().send("DELETE", "/v1/nodes/m2"));

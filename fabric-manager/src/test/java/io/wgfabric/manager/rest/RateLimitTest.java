@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
@@ -63,11 +63,11 @@ class RateLimitTest {
             assertStatus(429, sameAddress.send("GET", "/v1/nodes"));
             KeyPair keyPair = KeyPairs.generateP256();
 
-            JoinRequest guessed = TestManager.joinRequest("guessed", Role.PEER, null, keyPair);
+            JoinRequest guessed = TestManager.joinRequest("guessed", NodeRole.PEER, null, keyPair);
             assertStatus(429, sameAddress.send("POST", "/v1/join", guessed));
             assertStatus(429, sameAddress.send("POST", "/v1/join", "{}"));
-            String token = manager.issueToken(Role.PEER, 1).text();
-            JoinRequest valid = TestManager.joinRequest(token, Role.PEER, null, keyPair);
+            String token = manager.issueToken(NodeRole.PEER, 1).text();
+            JoinRequest valid = TestManager.joinRequest(token, NodeRole.PEER, null, keyPair);
             assertStatus(200, manager.anonymousClient().send("POST", "/v1/join", valid));
             assertStatus(200, manager.anonymousClient().send("GET", "/healthz"));
         }
@@ -138,13 +138,14 @@ class RateLimitTest {
     @Test
     void manyJoinsFromOneAddressAreNotThrottled() throws Exception {
         try (TestManager manager = TestManager.start(3)) {
-            String token = manager.issueToken(Role.PEER, 0).text();
+            String token = manager.issueToken(NodeRole.PEER, 0).text();
             TestRestClient anonymous = manager.anonymousClient();
             KeyPair keyPair = KeyPairs.generateP256();
             for (int i = 0; i < 10; i++) {
                 assertStatus(
                         200,
-                        anonymous.send("POST", "/v1/join", TestManager.joinRequest(token, Role.PEER, null, keyPair)));
+                        anonymous.send(
+                                "POST", "/v1/join", TestManager.joinRequest(token, NodeRole.PEER, null, keyPair)));
             }
         }
     }

@@ -9,8 +9,8 @@ import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.backup.BackupException;
@@ -75,7 +75,7 @@ class BackupRestorerTest extends ClusterTestBase {
                 second.fabric().freshView().toCompletableFuture().join();
         backup("m2");
         for (int i = 0; i < 5; i++) {
-            TestCluster.issueToken(first, Role.PEER, 1);
+            TestCluster.issueToken(first, NodeRole.PEER, 1);
         }
         TestPeer postBackupPeer = cluster.joinPeer("later", first);
         Netmap lastOldNetmap = peer.syncNetmap();

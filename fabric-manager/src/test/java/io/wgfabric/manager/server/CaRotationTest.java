@@ -13,8 +13,8 @@ import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.codec.Json;
@@ -145,7 +145,7 @@ class CaRotationTest extends ClusterTestBase {
         List<ManagerServer> managers =
                 new ArrayList<>(List.of(first, cluster.joinManager("m2", first), cluster.joinManager("m3", first)));
         awaitFeatureLevel(managers);
-        String oldToken = TestCluster.issueToken(first, Role.PEER, 0);
+        String oldToken = TestCluster.issueToken(first, NodeRole.PEER, 0);
         TestPeer onlinePeer = TestPeer.join(root.resolve("there"), oldToken);
         TestPeer offlinePeer = TestPeer.join(root.resolve("away"), oldToken);
         TestPeer stalePeer = TestPeer.join(root.resolve("lost"), oldToken);

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Tests that a certificate chain identifies a manager for as long as its CA is trusted. */
 class CertificateNodeIdResolverTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
-    private static final NodeIdentity MANAGER = new NodeIdentity(CLUSTER, Role.MGMT, NodeId.of(3));
+    private static final NodeIdentity MANAGER = new NodeIdentity(CLUSTER, NodeRole.MGMT, NodeId.of(3));
     private static final Optional<String> MANAGER_ID = Optional.of(NodeId.of(3).text());
 
     private final Instant now = Instant.now();

@@ -4,7 +4,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.wgfabric.agent.LocalNodeStore;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
@@ -69,7 +69,7 @@ final class CompromisedManagerProxy implements AutoCloseable {
         ClusterTrustManager trust = new ClusterTrustManager(
                 node.identityStore()::trustedCas,
                 node.identity().cluster(),
-                identity -> identity.role() == Role.MGMT,
+                identity -> identity.role() == NodeRole.MGMT,
                 InstantSource.system());
         return TlsContexts.context(
                 new ReloadableKeyManager(

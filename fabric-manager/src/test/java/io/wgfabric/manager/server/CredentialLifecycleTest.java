@@ -14,7 +14,7 @@ import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -54,9 +54,9 @@ class CredentialLifecycleTest extends ClusterTestBase {
         Duration lifetime = Duration.ofSeconds(40);
         ManagerDependencies environment = TestCluster.environment().withCertificateLifetime(lifetime);
         ManagerServer first = cluster.init("m1", environment);
-        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), environment);
+        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, NodeRole.MGMT, 1), environment);
         Path directory = root.resolve("p1");
-        TestPeer.join(directory, TestCluster.issueToken(first, Role.PEER, 1));
+        TestPeer.join(directory, TestCluster.issueToken(first, NodeRole.PEER, 1));
         List<Path> directories = List.of(
                 directory,
                 DataDirectory.nodeDirectory(root.resolve("m1")),
@@ -96,7 +96,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
         ManagerDependencies environment = TestCluster.environment().withCertificateLifetime(Duration.ofSeconds(15));
         ManagerServer manager = cluster.init("m1", environment);
         Path directory = root.resolve("p1");
-        TestPeer.join(directory, TestCluster.issueToken(manager, Role.PEER, 1));
+        TestPeer.join(directory, TestCluster.issueToken(manager, NodeRole.PEER, 1));
         X509Certificate original = certificate(directory);
         manager.close();
         LocalNodeStore store = new LocalNodeStore(directory);
@@ -157,7 +157,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
         Path directory = root.resolve("p1");
-        TestPeer peer = TestPeer.join(directory, TestCluster.issueToken(first, Role.PEER, 1));
+        TestPeer peer = TestPeer.join(directory, TestCluster.issueToken(first, NodeRole.PEER, 1));
         NodeId peerId = peer.id();
         await().atMost(TIMEOUT).until(() -> view(second).node(peerId).isPresent());
         ControlPlaneClient client = NodeClientFactory.of(new LocalNodeStore(directory), List.of(api(second)));

@@ -13,7 +13,7 @@ import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
@@ -149,7 +149,7 @@ class NetmapTamperingTest {
         operator = ManagerApiClientFactory.forDataDirectory(root.resolve("m1"));
         operator.setManagers(List.of("127.0.0.1:" + upstreamPort));
         node = new LocalNodeStore(root.resolve("peer"));
-        TestCluster.joinAsPeer(node, "peer", TestCluster.issueToken(server, Role.PEER, 1));
+        TestCluster.joinAsPeer(node, "peer", TestCluster.issueToken(server, NodeRole.PEER, 1));
         proxy.impersonate(node);
         agent = Agent.start(node, List.of(), backend);
         PublicKey first = addPeer();
@@ -165,11 +165,11 @@ class NetmapTamperingTest {
 
     private PublicKey addPeer() {
         NodePublicKeys keys = new NodePublicKeys(key(), key());
-        JoinToken token = JoinToken.parseUnverified(TestCluster.issueToken(server, Role.PEER, 1));
+        JoinToken token = JoinToken.parseUnverified(TestCluster.issueToken(server, NodeRole.PEER, 1));
         NodeId id = NodeId.of(RANDOM.nextLong());
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
         TestCluster.submit(
-                server, new InternalCommand.JoinNode(token.id(), id, Role.PEER, null, keys, endpoints, null));
+                server, new InternalCommand.JoinNode(token.id(), id, NodeRole.PEER, null, keys, endpoints, null));
         return keys.main();
     }
 

@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
@@ -60,7 +60,7 @@ class QuorumRecoveryTest extends ClusterTestBase {
     @Test
     void recoversFromSingleSurvivorAndAcceptsNewManagers() throws Exception {
         ManagerServer first = cluster.init("m1");
-        String managerToken = TestCluster.issueToken(first, Role.MGMT, 2);
+        String managerToken = TestCluster.issueToken(first, NodeRole.MGMT, 2);
         ManagerServer second = cluster.join("m2", managerToken);
         ManagerServer third = cluster.join("m3", managerToken);
         TestPeer peer = cluster.joinPeer("peer", first);
@@ -68,7 +68,7 @@ class QuorumRecoveryTest extends ClusterTestBase {
         Revision revisionBefore = view(third).revision();
         first.close();
         second.close();
-        assertThrows(CompletionException.class, () -> TestCluster.issueToken(third, Role.PEER, 1));
+        assertThrows(CompletionException.class, () -> TestCluster.issueToken(third, NodeRole.PEER, 1));
         third.close();
 
         Revision epochStart = recover("m3");
@@ -180,7 +180,7 @@ class QuorumRecoveryTest extends ClusterTestBase {
                 .toList();
         assertEquals(1, recoveries.size());
         assertEquals("root", recoveries.get(0).actor().id());
-        TestCluster.issueToken(restarted, Role.PEER, 1);
+        TestCluster.issueToken(restarted, NodeRole.PEER, 1);
     }
 
     @Test
@@ -222,7 +222,7 @@ class QuorumRecoveryTest extends ClusterTestBase {
             return ReplicatedLogFactory.jgroups(config);
         };
 
-        cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), TestCluster.environment(recordingFactory));
+        cluster.join("m2", TestCluster.issueToken(first, NodeRole.MGMT, 1), TestCluster.environment(recordingFactory));
 
         String api = api(first);
         assertTrue(
@@ -232,7 +232,7 @@ class QuorumRecoveryTest extends ClusterTestBase {
     @Test
     void managerRemovedWhileDownFailsToStart() throws Exception {
         ManagerServer first = cluster.init("m1");
-        String token = TestCluster.issueToken(first, Role.MGMT, 2);
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
         ManagerServer second = cluster.join("m2", token);
         ManagerServer third = cluster.join("m3", token);
         third.close();
@@ -259,7 +259,7 @@ class QuorumRecoveryTest extends ClusterTestBase {
     @Test
     void managerRejoinsWithNewIdAfterDiskLoss() throws Exception {
         ManagerServer first = cluster.init("m1");
-        String token = TestCluster.issueToken(first, Role.MGMT, 3);
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 3);
         cluster.join("m2", token);
         ManagerServer third = cluster.join("m3", token);
         third.close();

@@ -9,9 +9,9 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -61,14 +61,14 @@ class ReplicationAuthorizerTest {
                 new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32]))));
         TokenId token = TokenId.of(1);
         submit(new InternalCommand.CreateToken(
-                token, Role.MGMT, null, Duration.ofHours(1), 3, Collections.emptySortedSet(), null, false));
+                token, NodeRole.MGMT, null, Duration.ofHours(1), 3, Collections.emptySortedSet(), null, false));
         for (int manager = 1; manager <= 3; manager++) {
             submit(
                     new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
                     new InternalCommand.JoinNode(
                             token,
                             NodeId.of(manager),
-                            Role.MGMT,
+                            NodeRole.MGMT,
                             new NodeName("m" + manager),
                             new NodePublicKeys(key(2 * manager), key(2 * manager + 1)),
                             new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
@@ -115,9 +115,9 @@ class ReplicationAuthorizerTest {
 
     private static void assertAllowed(boolean expected, ReplicationAuthorizer authorizer, int manager) {
         NodeId id = NodeId.of(manager);
-        assertEquals(expected, authorizer.test(new NodeIdentity(CLUSTER, Role.MGMT, id)));
+        assertEquals(expected, authorizer.test(new NodeIdentity(CLUSTER, NodeRole.MGMT, id)));
         assertEquals(expected, authorizer.isAllowed(id.text()));
-        assertFalse(authorizer.test(new NodeIdentity(CLUSTER, Role.PEER, id)));
+        assertFalse(authorizer.test(new NodeIdentity(CLUSTER, NodeRole.PEER, id)));
     }
 
     /** Verifies that peers may not connect to a manager's Raft port. Their tunnels make the port reachable. */
@@ -151,13 +151,13 @@ class ReplicationAuthorizerTest {
     private void joinPeer(int number, @Nullable Address address) {
         TokenId token = TokenId.of(number);
         submit(new InternalCommand.CreateToken(
-                token, Role.PEER, null, Duration.ofHours(1), 1, Collections.emptySortedSet(), address, false));
+                token, NodeRole.PEER, null, Duration.ofHours(1), 1, Collections.emptySortedSet(), address, false));
         NodeName name = new NodeName("p" + number);
         NodePublicKeys keys = new NodePublicKeys(key(2 * number), key(2 * number + 1));
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.9")), 51820, 51821);
         submit(
                 new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.9"),
-                new InternalCommand.JoinNode(token, NodeId.of(number), Role.PEER, name, keys, endpoints, null));
+                new InternalCommand.JoinNode(token, NodeId.of(number), NodeRole.PEER, name, keys, endpoints, null));
     }
 
     private InetAddress overlayAddress(int node) {

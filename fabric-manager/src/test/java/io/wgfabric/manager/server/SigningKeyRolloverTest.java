@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
@@ -44,12 +44,12 @@ class SigningKeyRolloverTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
         ControlPlaneClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
-        String oldToken = TestCluster.issueToken(first, Role.PEER, 0);
+        String oldToken = TestCluster.issueToken(first, NodeRole.PEER, 0);
         rotate(admin, SigningKeyType.TOKEN);
         TestPeer.join(root.resolve("known"), oldToken);
         awaitActive(List.of(first, second), SigningKeyType.TOKEN, 2);
 
-        String newToken = TestCluster.issueToken(second, Role.PEER, 0);
+        String newToken = TestCluster.issueToken(second, NodeRole.PEER, 0);
         TestPeer.join(root.resolve("old"), oldToken);
         TestPeer.join(root.resolve("new"), newToken);
 

@@ -4,8 +4,8 @@ import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
@@ -58,7 +58,7 @@ final class StolenCaKeyAttacker {
 
     private SSLContext tls(TrustBundle trustBundle) {
         X509Certificate forged =
-                ca.issueNode(key.getPublic(), new NodeIdentity(cluster, Role.MGMT, impersonated), Instant.now());
+                ca.issueNode(key.getPublic(), new NodeIdentity(cluster, NodeRole.MGMT, impersonated), Instant.now());
         return tls(key.getPrivate(), forged, trustBundle);
     }
 

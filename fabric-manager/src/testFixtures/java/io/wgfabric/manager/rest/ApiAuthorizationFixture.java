@@ -3,7 +3,7 @@ package io.wgfabric.manager.rest;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.security.Operator.AccessLevel;
@@ -86,10 +86,10 @@ final class ApiAuthorizationFixture implements AutoCloseable {
             NodeId target = caller.getKey().equals("removed") ? removed.id() : newNode(manager);
             results.put(caller.getKey(), call(caller.getValue(), route, target, manager));
         }
-        TestManager.JoinedNode quarantined = admin.join(null, Role.PEER);
+        TestManager.JoinedNode quarantined = admin.join(null, NodeRole.PEER);
         admin.submit(new Command.QuarantineNode(quarantined.id(), "test"));
         results.put("quarantined", call(admin.clientFor(quarantined), route, quarantined.id(), admin));
-        TestManager.JoinedNode self = admin.join(null, Role.PEER);
+        TestManager.JoinedNode self = admin.join(null, NodeRole.PEER);
         results.put("itself", call(admin.clientFor(self), route, self.id(), admin, self.keyPair()));
         return results;
     }
@@ -115,13 +115,22 @@ final class ApiAuthorizationFixture implements AutoCloseable {
     }
 
     static NodeId newNode(TestManager manager) {
-        return newNode(manager, manager.issueToken(Role.PEER, 1).token().id());
+        return newNode(manager, manager.issueToken(NodeRole.PEER, 1).token().id());
     }
 
     static NodeId newPendingNode(TestManager manager) {
         TokenId token = TokenId.of(RANDOM.nextLong());
         manager.submit(new InternalCommand.CreateToken(
-                token, Role.PEER, null, Duration.ofHours(1), 1, Collections.emptySortedSet(), null, false, true, null));
+                token,
+                NodeRole.PEER,
+                null,
+                Duration.ofHours(1),
+                1,
+                Collections.emptySortedSet(),
+                null,
+                false,
+                true,
+                null));
         return newNode(manager, token);
     }
 
@@ -129,7 +138,7 @@ final class ApiAuthorizationFixture implements AutoCloseable {
         NodeId id = NodeId.of(RANDOM.nextLong());
         NodeName name = new NodeName("n" + id.text());
         manager.submit(new InternalCommand.JoinNode(
-                token, id, Role.PEER, name, TestManager.newKeys(), TestManager.endpoints(), null));
+                token, id, NodeRole.PEER, name, TestManager.newKeys(), TestManager.endpoints(), null));
         return id;
     }
 
@@ -161,7 +170,7 @@ final class ApiAuthorizationFixture implements AutoCloseable {
      */
     private TestRestClient clientWithCertificateFrom(TestManager issuer, NodeId node) throws Exception {
         KeyPair keyPair = KeyPairs.generateP256();
-        NodeIdentity identity = new NodeIdentity(issuer.context.keyring().cluster(), Role.PEER, node);
+        NodeIdentity identity = new NodeIdentity(issuer.context.keyring().cluster(), NodeRole.PEER, node);
         Duration age = issuer == admin ? EXPIRED_CERTIFICATE_AGE : Duration.ZERO;
         CertificateAuthority ca = issuer.context.keyring().ca();
         X509Certificate certificate = ca.issueNode(

@@ -2,7 +2,7 @@ package io.wgfabric.manager.rest;
 
 import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.wire.JoinRequest;
 import java.io.IOException;
@@ -31,6 +31,6 @@ abstract class ManagerTestBase {
     }
 
     static JoinRequest peerJoinRequest(String token, @Nullable String name) {
-        return TestManager.joinRequest(token, Role.PEER, name, KeyPairs.generateP256());
+        return TestManager.joinRequest(token, NodeRole.PEER, name, KeyPairs.generateP256());
     }
 }

@@ -4,8 +4,8 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.Prefix;
@@ -85,7 +85,8 @@ final class SampleRequests {
         boolean flag = FLAGS.getAndIncrement() % 2 == 0;
         return template.replace("{request}", UUID.randomUUID().toString())
                 .replace("{key}", TestManager.newKey().toString())
-                .replace("{device-token}", template.contains("{device-token}") ? newToken(Role.DEVICE, manager) : "")
+                .replace(
+                        "{device-token}", template.contains("{device-token}") ? newToken(NodeRole.DEVICE, manager) : "")
                 .replace("{gateway-key}", route.contains("/devices") ? gatewayKey(manager) : "")
                 .replace("{link}", template.contains("{link}") ? manager.newSignInCode() : "")
                 .replace("{key2}", TestManager.newKey().toString())
@@ -97,10 +98,10 @@ final class SampleRequests {
                 .replace("{oldest}", String.valueOf(tokenSigningKeys(manager).oldest()))
                 .replace("{address}", nextAddress().toString())
                 .replace("{pool}", "10." + (1 + RANDOM.nextInt(254)) + "." + RANDOM.nextInt(256) + ".0/24")
-                .replace("{token}", template.contains("{token}") ? newToken(Role.PEER, manager) : "");
+                .replace("{token}", template.contains("{token}") ? newToken(NodeRole.PEER, manager) : "");
     }
 
-    private static String newToken(Role role, TestManager manager) {
+    private static String newToken(NodeRole role, TestManager manager) {
         return manager.issueToken(role, 1).text();
     }
 
@@ -193,7 +194,7 @@ final class SampleRequests {
         }
         if (path.startsWith("/v1/tokens/{id}")) {
             return path.replace(
-                    "{id}", manager.issueToken(Role.PEER, 1).token().id().text());
+                    "{id}", manager.issueToken(NodeRole.PEER, 1).token().id().text());
         }
         return path.replace("{id}", node);
     }

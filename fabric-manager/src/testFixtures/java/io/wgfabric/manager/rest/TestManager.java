@@ -10,7 +10,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -99,7 +99,7 @@ final class TestManager implements AutoCloseable {
         submit(fabric, ClusterKeyring.bootstrap(cluster, pools, sealer, first, clock.instant()));
         ManagerEndpoints services = new ManagerEndpoints("127.0.0.1:1", "127.0.0.1:2", FeatureLevels.LATEST, null);
         NodeName name = new NodeName("m1");
-        submit(fabric, new InternalCommand.JoinNode(null, self, Role.MGMT, name, newKeys(), endpoints(), services));
+        submit(fabric, new InternalCommand.JoinNode(null, self, NodeRole.MGMT, name, newKeys(), endpoints(), services));
         submit(fabric, new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
@@ -126,7 +126,7 @@ final class TestManager implements AutoCloseable {
         KeyPair keyPair = KeyPairs.generateP256();
         X509Certificate ca = keyring.ca().certificate();
         X509Certificate certificate = keyring.ca()
-                .issueNode(keyPair.getPublic(), new NodeIdentity(cluster, Role.MGMT, self), clock.instant());
+                .issueNode(keyPair.getPublic(), new NodeIdentity(cluster, NodeRole.MGMT, self), clock.instant());
         managerTls = TlsContexts.context(keyPair.getPrivate(), certificate, ca, trust());
         server = frontend.serve(
                 new RestService(
@@ -175,7 +175,7 @@ final class TestManager implements AutoCloseable {
     private ClusterTrustManager trust(InstantSource time) {
         ClusterKeyring keyring = context.keyring();
         return new ClusterTrustManager(
-                keyring.ca().certificate(), keyring.cluster(), identity -> identity.role() == Role.MGMT, time);
+                keyring.ca().certificate(), keyring.cluster(), identity -> identity.role() == NodeRole.MGMT, time);
     }
 
     NetmapVerifier netmapVerifier() {
@@ -243,7 +243,7 @@ final class TestManager implements AutoCloseable {
                 .orThrow();
     }
 
-    TokenIssuer.IssuedToken issueToken(Role role, int uses) {
+    TokenIssuer.IssuedToken issueToken(NodeRole role, int uses) {
         return issueToken(CreateTokenRequest.of(role, Duration.ofHours(1), uses));
     }
 
@@ -268,7 +268,7 @@ final class TestManager implements AutoCloseable {
         return new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
     }
 
-    static JoinRequest joinRequest(String token, Role role, @Nullable String name, KeyPair tls) {
+    static JoinRequest joinRequest(String token, NodeRole role, @Nullable String name, KeyPair tls) {
         return new JoinRequest(
                 TestCluster.newRequestId(),
                 token,
@@ -276,27 +276,27 @@ final class TestManager implements AutoCloseable {
                 name == null ? null : new NodeName(name),
                 newKeys(),
                 endpoints(),
-                role == Role.MGMT
+                role == NodeRole.MGMT
                         ? new ManagerEndpoints("127.0.0.1:7443", "127.0.0.1:7800", FeatureLevels.LATEST, null)
                         : null,
                 Certificates.createCsr(tls));
     }
 
     JoinedNode join(String name) throws IOException, InterruptedException {
-        return join(name, Role.PEER);
+        return join(name, NodeRole.PEER);
     }
 
-    JoinedNode join(@Nullable String name, Role role) throws IOException, InterruptedException {
+    JoinedNode join(@Nullable String name, NodeRole role) throws IOException, InterruptedException {
         return join(name, role, issueToken(role, 1).text());
     }
 
     JoinedNode joinPending(String name) throws IOException, InterruptedException {
         TestResponse token = operatorClient().send("POST", "/v1/tokens", Map.of("role", "peer", "needsApproval", true));
         assertStatus(201, token);
-        return join(name, Role.PEER, token.json().path("token").asString());
+        return join(name, NodeRole.PEER, token.json().path("token").asString());
     }
 
-    JoinedNode join(@Nullable String name, Role role, String token) throws IOException, InterruptedException {
+    JoinedNode join(@Nullable String name, NodeRole role, String token) throws IOException, InterruptedException {
         KeyPair keyPair = KeyPairs.generateP256();
         TestResponse response = anonymousClient().send("POST", "/v1/join", joinRequest(token, role, name, keyPair));
         if (response.status() != 200) {

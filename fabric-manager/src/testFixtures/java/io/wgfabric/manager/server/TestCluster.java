@@ -6,8 +6,8 @@ import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.storage.IdentityStore;
@@ -152,11 +152,11 @@ public final class TestCluster implements AutoCloseable {
 
     /** Adds a manager to the cluster with a token from an existing manager. */
     public ManagerServer joinManager(String name, ManagerServer tokenIssuer) throws IOException {
-        return join(name, issueToken(tokenIssuer, Role.MGMT, 1));
+        return join(name, issueToken(tokenIssuer, NodeRole.MGMT, 1));
     }
 
     TestPeer joinPeer(String name, ManagerServer tokenIssuer) throws IOException {
-        return TestPeer.join(dataDirectory(name), issueToken(tokenIssuer, Role.PEER, 1));
+        return TestPeer.join(dataDirectory(name), issueToken(tokenIssuer, NodeRole.PEER, 1));
     }
 
     /** Joins a cluster as a peer on loopback, without starting an agent. */
@@ -164,7 +164,7 @@ public final class TestCluster implements AutoCloseable {
         return JoinClient.join(
                 store,
                 new JoinClient.JoinOptions(
-                        token, Role.PEER, new NodeName(name), null, freePort(), freePort(), "127.0.0.1", null));
+                        token, NodeRole.PEER, new NodeName(name), null, freePort(), freePort(), "127.0.0.1", null));
     }
 
     ControlPlaneClient operatorClient(String manager) throws IOException {
@@ -189,7 +189,7 @@ public final class TestCluster implements AutoCloseable {
         return server;
     }
 
-    public static String issueToken(ManagerServer server, Role role, int uses) {
+    public static String issueToken(ManagerServer server, NodeRole role, int uses) {
         return server.tokens()
                 .issue(Actor.system("test"), newRequestId(), CreateTokenRequest.of(role, Duration.ofHours(1), uses))
                 .toCompletableFuture()

@@ -11,8 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
@@ -229,7 +229,7 @@ class NetmapStreamResourceTest {
     void clientWithoutSignerReceivesFullNetmapAtItsRevision() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
         // Advance the revision without changing the netmap, so that the node is ahead of the signed netmap.
-        manager.issueToken(Role.PEER, 1);
+        manager.issueToken(NodeRole.PEER, 1);
         long seen = revision();
         try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer), "?epoch=1&revision=" + seen)) {
             assertEquals(seen, watch.nextNetmap().revision().number());
@@ -243,7 +243,7 @@ class NetmapStreamResourceTest {
         long ahead = revision() + 2;
         try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer), "?epoch=1&revision=" + ahead)) {
             assertTrue(watch.next().has("ping"));
-            manager.issueToken(Role.PEER, 1);
+            manager.issueToken(NodeRole.PEER, 1);
             manager.join("late");
             assertTrue(watch.nextNetmap().revision().number() >= ahead);
         }
@@ -367,7 +367,7 @@ class NetmapStreamResourceTest {
         TestManager.JoinedNode peer = manager.join("watching");
         try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
             watch.nextNetmap();
-            manager.issueToken(Role.PEER, 1);
+            manager.issueToken(NodeRole.PEER, 1);
 
             assertTrue(watch.next().has("ping"));
         }
@@ -473,10 +473,16 @@ class NetmapStreamResourceTest {
     }
 
     private void addPeers(int members) {
-        TokenId token = manager.issueToken(Role.PEER, members).token().id();
+        TokenId token = manager.issueToken(NodeRole.PEER, members).token().id();
         for (int i = 0; i < members; i++) {
             manager.submit(new InternalCommand.JoinNode(
-                    token, NodeId.of(1000 + i), Role.PEER, null, TestManager.newKeys(), TestManager.endpoints(), null));
+                    token,
+                    NodeId.of(1000 + i),
+                    NodeRole.PEER,
+                    null,
+                    TestManager.newKeys(),
+                    TestManager.endpoints(),
+                    null));
         }
     }
 

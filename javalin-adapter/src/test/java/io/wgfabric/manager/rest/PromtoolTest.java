@@ -11,7 +11,7 @@ import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.agent.wireguard.WireGuardChange;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
@@ -78,7 +78,7 @@ class PromtoolTest extends ClusterTestBase {
     @Test
     void agentMetricsPassLint() throws Exception {
         Path metricsFile = root.resolve("fabric.prom");
-        String token = TestCluster.issueToken(cluster.init("m1"), Role.PEER, 1);
+        String token = TestCluster.issueToken(cluster.init("m1"), NodeRole.PEER, 1);
         LocalNodeStore store = new LocalNodeStore(root.resolve("web-1"));
         TestCluster.joinAsPeer(store, "web-1", token);
         try (Agent agent = Agent.start(store, List.of(), new EmptyBackend())) {

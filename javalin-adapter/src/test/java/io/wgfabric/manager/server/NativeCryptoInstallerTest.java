@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -104,7 +104,7 @@ class NativeCryptoInstallerTest {
         return new Netmap.Member(
                 NodeId.of(number),
                 new NodeName("peer-" + number),
-                Role.PEER,
+                NodeRole.PEER,
                 List.of(Address.parse("100.64." + number / 250 + "." + (1 + number % 250))),
                 new NodePublicKeys(key(2 * number), key(2 * number + 1)),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.17")), 51820, 51821),

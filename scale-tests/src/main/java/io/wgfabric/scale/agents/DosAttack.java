@@ -2,7 +2,7 @@ package io.wgfabric.scale.agents;
 
 import static io.wgfabric.scale.agents.DosAttackerMain.NO_FILE;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
@@ -71,7 +71,7 @@ final class DosAttack implements AutoCloseable {
         Files.createDirectories(directory);
         Path tokenFile = directory.resolve("mallory.token");
         if (config.maliciousPeer()) {
-            Files.writeString(tokenFile, managers.createToken(Role.PEER, 1).text());
+            Files.writeString(tokenFile, managers.createToken(NodeRole.PEER, 1).text());
         }
         Path operatorFile = directory.resolve("eve.json");
         if (config.maliciousOperator()) {

@@ -5,8 +5,8 @@ import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
@@ -66,15 +66,15 @@ public record SimulatedNodeCredentials(
         NodePublicKeys nodeKeys = new NodePublicKeys(randomPublicKey(), randomPublicKey());
         Bytes csr = Certificates.createCsr(keys);
         JoinResponse response = joinWithRetry(
-                client, new JoinRequest(requestId, tokenText, Role.PEER, nodeName, nodeKeys, endpoints, null, csr));
+                client, new JoinRequest(requestId, tokenText, NodeRole.PEER, nodeName, nodeKeys, endpoints, null, csr));
         X509Certificate ca = pinTrust.pinnedCa();
         SignedNetmap netmap = response.signedNetmap();
         if (ca == null || netmap == null) {
             throw new CryptoException("join response contains no netmap");
         }
         TrustBundle trustBundle = TrustBundle.of(ca).update(response.authorities(), CLOCK.instant());
-        ClusterTrustManager trust =
-                new ClusterTrustManager(() -> trustBundle, token.cluster(), node -> node.role() == Role.MGMT, CLOCK);
+        ClusterTrustManager trust = new ClusterTrustManager(
+                () -> trustBundle, token.cluster(), node -> node.role() == NodeRole.MGMT, CLOCK);
         ReloadableKeyManager keyManager =
                 new ReloadableKeyManager(keys.getPrivate(), Certificates.decode(response.certificate()), trustBundle);
         NetmapVerifier verifier = new NetmapVerifier(token.cluster(), () -> trustBundle, CLOCK);

@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench;
 
 import static io.wgfabric.scale.bench.BenchmarkRun.median;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.agents.ResourceUsage;
 import io.wgfabric.scale.agents.SimulatedNodeCredentials;
 import io.wgfabric.scale.report.MarkdownTable;
@@ -81,7 +81,7 @@ public final class AgentCpuBenchmark {
 
     private AgentCpuBenchmark(FabricCluster managers) {
         this.managers = managers;
-        token = managers.createToken(Role.PEER, 0).text();
+        token = managers.createToken(NodeRole.PEER, 0).text();
     }
 
     /**

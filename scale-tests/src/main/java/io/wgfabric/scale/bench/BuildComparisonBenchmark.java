@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench;
 
 import static io.wgfabric.scale.bench.TunnelThroughputBenchmark.measureBitsPerSecond;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
@@ -172,7 +172,7 @@ public final class BuildComparisonBenchmark {
     private FabricNode measureStartup(String build, FabricCluster fabric) {
         Address target = fabric.manager().v4();
         JoinToken token = fabric.peerToken();
-        FabricNode peer = fabric.createNode(Role.PEER);
+        FabricNode peer = fabric.createNode(NodeRole.PEER);
         Duration joinLatency =
                 Durations.measure(() -> peer.launch(token)).plus(peer.machine().awaitPing(target));
         recordSample("'peer join' to first ping reply, ms", build, joinLatency.toNanos() / 1e6);
@@ -218,7 +218,7 @@ public final class BuildComparisonBenchmark {
 
     private void measureJoinBurst(String build, FabricCluster fabric) {
         JoinToken token = fabric.peerToken();
-        List<FabricNode> peers = Stream.generate(() -> fabric.createNode(Role.PEER))
+        List<FabricNode> peers = Stream.generate(() -> fabric.createNode(NodeRole.PEER))
                 .limit(LARGE_CLUSTER_PEERS)
                 .toList();
         double cpuBefore = totalCpuMillis(fabric.managers());

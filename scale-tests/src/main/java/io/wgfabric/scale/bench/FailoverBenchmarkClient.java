@@ -3,8 +3,8 @@ package io.wgfabric.scale.bench;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.Certificates;
@@ -67,7 +67,7 @@ interface FailoverBenchmarkClient {
             JoinRequest request = new JoinRequest(
                     id,
                     tokenText,
-                    Role.PEER,
+                    NodeRole.PEER,
                     null,
                     new NodePublicKeys(
                             PrivateKey.generate(random).publicKey(),

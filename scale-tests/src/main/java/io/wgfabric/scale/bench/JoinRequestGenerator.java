@@ -1,8 +1,8 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
@@ -43,7 +43,7 @@ final class JoinRequestGenerator {
         return new JoinRequest(
                 new RequestId(UUID.randomUUID().toString()),
                 token,
-                Role.PEER,
+                NodeRole.PEER,
                 null,
                 new NodePublicKeys(randomPublicKey(), randomPublicKey()),
                 endpoints,

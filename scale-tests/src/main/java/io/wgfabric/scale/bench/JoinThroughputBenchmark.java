@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench;
 
 import static io.wgfabric.scale.bench.BenchmarkCluster.loopbackBuilder;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
 import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
@@ -43,7 +43,7 @@ public final class JoinThroughputBenchmark {
                 InterleavedBenchmarkRunner runner = new InterleavedBenchmarkRunner(run, List.of(1, 64))) {
             managers.runCliJson("mesh", "set", "--topology", System.getProperty("bench.topology", "hub"));
             String leader = managers.leader().apiAddress();
-            String token = managers.createToken(Role.PEER, 0).text();
+            String token = managers.createToken(NodeRole.PEER, 0).text();
             runner.addSystem("join, HTTPS keep-alive", "https", leader, token);
             runner.addSystem("join, HTTPS new connection", "connect", leader, token);
             try (var rpcClient = new BenchmarkRpcClient(BenchmarkMemberConfig.parseAddress(embedded.leaderAddress()))) {

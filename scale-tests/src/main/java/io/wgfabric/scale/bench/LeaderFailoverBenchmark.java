@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench;
 
 import static io.wgfabric.scale.bench.BenchmarkCluster.loopbackBuilder;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.machine.Await;
@@ -67,7 +67,7 @@ public final class LeaderFailoverBenchmark {
                 BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, loopbackBuilder());
                 FailoverClientProcess joinClient = FailoverClientProcess.start(
                         run.workDirectory().resolve("joins.log"),
-                        List.of("join", fabric.createToken(Role.PEER, 0).text()));
+                        List.of("join", fabric.createToken(NodeRole.PEER, 0).text()));
                 FailoverClientProcess putClient = FailoverClientProcess.start(
                         run.workDirectory().resolve("puts.log"),
                         ExternalCommandRunner.args("put", etcd.clientAddresses()))) {

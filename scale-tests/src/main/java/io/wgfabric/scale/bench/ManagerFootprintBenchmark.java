@@ -6,8 +6,8 @@ import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Topology;
@@ -15,7 +15,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.cds.CdsTrainingRun;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.state.InternalCommand.OfferRoutes;
-import io.wgfabric.jgroups.JGroupsLog;
+import io.wgfabric.jgroups.RaftReplicatedLog;
 import io.wgfabric.scale.agents.SimulatedNodeCredentials;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
@@ -82,9 +82,9 @@ public final class ManagerFootprintBenchmark {
         }
     }
 
-    private static JGroupsLog openLog(Path directory) throws IOException {
+    private static RaftReplicatedLog openLog(Path directory) throws IOException {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), CdsTrainingRun.freePort());
-        return JGroupsLog.builder()
+        return RaftReplicatedLog.builder()
                 .cluster("bench-footprint")
                 .self("a")
                 .bind(address)
@@ -97,7 +97,7 @@ public final class ManagerFootprintBenchmark {
 
     @SuppressWarnings("SystemOut") // the parent process reads standard output
     private static void runRestartedManager(Path directory, int members) throws IOException {
-        try (JGroupsLog log = openLog(directory);
+        try (RaftReplicatedLog log = openLog(directory);
                 EmbeddedFabric fabric = EmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
             if (fabric.fabric().view().nodes().size() < members) {
                 throw new IllegalStateException(
@@ -114,7 +114,7 @@ public final class ManagerFootprintBenchmark {
         List<Double> baselineLatencies = new ArrayList<>();
         long heapPerMember;
         long snapshotBytes;
-        try (JGroupsLog log = openLog(directory);
+        try (RaftReplicatedLog log = openLog(directory);
                 EmbeddedFabric fabric = EmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
             JoinRequestGenerator generator = new JoinRequestGenerator(issueToken(fabric));
             configureHubTopology(fabric, generator);
@@ -168,7 +168,10 @@ public final class ManagerFootprintBenchmark {
 
     private static String issueToken(EmbeddedFabric fabric) {
         return fabric.tokens()
-                .issue(ACTOR, new RequestId("bench-token"), CreateTokenRequest.of(Role.PEER, Duration.ofHours(6), 0))
+                .issue(
+                        ACTOR,
+                        new RequestId("bench-token"),
+                        CreateTokenRequest.of(NodeRole.PEER, Duration.ofHours(6), 0))
                 .toCompletableFuture()
                 .join()
                 .text();

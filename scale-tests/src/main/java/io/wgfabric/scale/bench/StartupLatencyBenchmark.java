@@ -4,7 +4,7 @@ import static io.wgfabric.scale.bench.BenchmarkRun.max;
 import static io.wgfabric.scale.bench.BenchmarkRun.median;
 import static io.wgfabric.scale.bench.BenchmarkRun.min;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
@@ -83,7 +83,7 @@ public final class StartupLatencyBenchmark {
         startNebula(lighthouse, LIGHTHOUSE, lighthouse);
         for (int round = 0; round < rounds; round++) {
             run.sampleLoadAverage();
-            FabricNode peer = fabric.createNode(Role.PEER);
+            FabricNode peer = fabric.createNode(NodeRole.PEER);
             joinMillis.add(toMillis(Durations.measure(() -> peer.launch(token))
                     .plus(peer.machine().awaitPing(target))));
             peer.host().powerOff();

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.simulation.cluster.FabricCluster;
@@ -71,7 +71,7 @@ final class ChaosTestHarness implements AutoCloseable {
                 .startEmpty());
         for (int i = 0; i < machines; i++) {
             LinkFaultInjector.shrinkSendBuffers(
-                    cluster.fabric.createNode(Role.MGMT).host());
+                    cluster.fabric.createNode(NodeRole.MGMT).host());
         }
         outages = new WriteOutageTracker(() -> activeFaults.get());
         workload = new ChaosWorkload(cluster, recorder, outages, seed, plannedDuration, thinkTime);

@@ -8,7 +8,7 @@ import static io.wgfabric.simulation.history.NodeLinearizabilityModel.Response.O
 import static java.util.Map.entry;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
@@ -87,7 +87,7 @@ final class ChaosWriteOperations {
             Map<String, Object> body = Map.ofEntries(
                     entry("request", requestId),
                     entry("token", token.text()),
-                    entry("role", Role.PEER),
+                    entry("role", NodeRole.PEER),
                     entry("name", requestId),
                     entry("keys", Map.of("main", randomPublicKey(random), "spare", randomPublicKey(random))),
                     entry("endpoints", Map.of("addresses", List.of(), "mainPort", 51_820, "sparePort", 51_821)),

@@ -2,7 +2,7 @@ package io.wgfabric.scale.agents;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.manager.server.NativeCryptoInstaller;
 import io.wgfabric.scale.report.LatencySeries;
@@ -69,7 +69,7 @@ final class AgentLoadTest {
                         .start();
                 SimulatedAgentFleet fleet = new SimulatedAgentFleet(cluster.apiAddresses(), report)) {
             reportHeap(cluster, "without agents");
-            join(fleet, cluster.createToken(Role.PEER, 0).text());
+            join(fleet, cluster.createToken(NodeRole.PEER, 0).text());
             CpuSample activeCpu = publishChanges(fleet, cluster);
             CpuSample idleCpu = measureIdle(fleet, cluster);
             double micros = activeCpu.excessOver(idleCpu).toNanos() / 1e3 / changeCount / agentCount;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.NativeCryptoInstaller;
 import io.wgfabric.scale.agents.DosAttack.AttackConfig;
@@ -103,7 +103,7 @@ final class DosAttackImpactTest {
     /** Measures the service that legitimate clients get during an attack. Returns the results as table cells. */
     private static List<String> measure(FabricCluster cluster, String attacker) {
         ControlPlaneClient admin = cluster.adminClient();
-        String token = cluster.createToken(Role.PEER, 0).text();
+        String token = cluster.createToken(NodeRole.PEER, 0).text();
         Histogram joins = new Histogram(3);
         List<SimulatedNodeCredentials> joined = new ArrayList<>();
         for (int i = 0; i < JOINS; i++) {

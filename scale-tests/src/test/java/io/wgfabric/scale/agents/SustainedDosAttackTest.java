@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.NativeCryptoInstaller;
 import io.wgfabric.scale.report.LatencySeries;
@@ -73,7 +73,7 @@ final class SustainedDosAttackTest {
                         .withJvmOptions(DosAttack.managerJvmOptions(System.getProperty("fabric.heap", "256m")))
                         .start();
                 SimulatedAgentFleet fleet = new SimulatedAgentFleet(cluster.apiAddresses(), report)) {
-            fleet.join(agentCount, cluster.createToken(Role.PEER, 0).text(), 16, JOIN_TIMEOUT);
+            fleet.join(agentCount, cluster.createToken(NodeRole.PEER, 0).text(), 16, JOIN_TIMEOUT);
             ControlPlaneClient admin = cluster.adminClient();
             long openedBefore = fleet.counters().streamAttempts.sum();
             long lostBefore = fleet.counters().failedHeartbeats.sum();

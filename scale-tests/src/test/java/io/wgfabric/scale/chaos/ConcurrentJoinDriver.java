@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
@@ -121,7 +121,7 @@ final class ConcurrentJoinDriver {
         return new JoinRequest(
                 new RequestId(UUID.randomUUID().toString()),
                 token,
-                Role.PEER,
+                NodeRole.PEER,
                 null,
                 new NodePublicKeys(newKey(), newKey()),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.scale.support.NamespaceTestBase;
@@ -55,7 +55,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
                 "final state",
                 "cleartext packets",
                 "doctor");
-        FabricNode firstManager = cluster.createNode(Role.MGMT);
+        FabricNode firstManager = cluster.createNode(NodeRole.MGMT);
         firstManager.launch(null, "--pool", POOL);
         firstManager.awaitReady();
         cluster.addManager();
@@ -131,7 +131,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
     @Test
     void reportsClonedDataDirectoryOnBothHosts() {
         FabricNode node = addPeer("original");
-        FabricNode clone = cluster.createNode(Role.PEER, addHost("clone"));
+        FabricNode clone = cluster.createNode(NodeRole.PEER, addHost("clone"));
         long cleartextBefore = cleartextPackets(node.host());
         clone.host().sh("cp -a $1 $2", node.host().dataDirectory(), clone.host().dataDirectory());
         ContinuousPing pings = observer.startPing(node.v4(), PING_INTERVAL);
@@ -152,11 +152,11 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
 
     @Test
     void rejectsSharedSocketDirectoryBeforeUsingToken() {
-        FabricNode second = cluster.createNode(Role.PEER, addHost("second"));
+        FabricNode second = cluster.createNode(NodeRole.PEER, addHost("second"));
         String script = "mount --bind $0 /run/wireguard && exec \"$@\"";
         Path sockets = observer.host().socketDirectory();
         second.host().setWrapper(ExternalCommandRunner.args("sh", "-c", script, sockets));
-        JoinToken token = cluster.createToken(Role.PEER, 1);
+        JoinToken token = cluster.createToken(NodeRole.PEER, 1);
         second.launch(token);
         if (network.kernelHasWireGuard()) {
             // The kernel backend has no sockets, so there is nothing to conflict with.

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeTimelineEvent.EventType;
 import io.wgfabric.scale.report.ReachabilityMatrix;
@@ -145,7 +145,7 @@ final class ClusterScaleTest {
         try (ContinuousPing pings = DemoClusterScenarios.startTraffic(source, target)) {
             pings.awaitReplies(1);
             Duration start = report.elapsed();
-            cluster.createToken(Role.PEER, 1);
+            cluster.createToken(NodeRole.PEER, 1);
             report.addEntry("times", "token created", seconds(report.elapsed().minus(start)), "s");
             FabricNode leader = killLeader();
             Duration killedAt = report.elapsed();
@@ -173,7 +173,7 @@ final class ClusterScaleTest {
         leader.kill();
         report.recordEvent(EventType.KILLED, leader.name());
         long killedAt = System.nanoTime();
-        cluster.createToken(Role.PEER, 1);
+        cluster.createToken(NodeRole.PEER, 1);
         report.series("leader killed → token created").recordSince(killedAt);
         return leader;
     }
@@ -190,7 +190,7 @@ final class ClusterScaleTest {
     void newPeerPropagatesToAllNodes() {
         for (int round = 0; round < REPEATS; round++) {
             List<FabricNode> others = cluster.runningNodes();
-            FabricNode peer = cluster.addPeer(cluster.createToken(Role.PEER, 1), others);
+            FabricNode peer = cluster.addPeer(cluster.createToken(NodeRole.PEER, 1), others);
             JoinTimings times = peer.joinTimings();
             assertEquals(others.size(), times.firstReplies().size());
             recordJoin("single join", peer);
@@ -223,7 +223,7 @@ final class ClusterScaleTest {
     @Test
     @Order(6)
     void rejectsJoinWithRevokedToken() {
-        JoinToken token = cluster.createToken(Role.PEER, 5);
+        JoinToken token = cluster.createToken(NodeRole.PEER, 5);
         List<String> nodeIds = cluster.runCliJson("node", "list").findValuesAsString("id");
         JsonNode revoked = cluster.runCliJson("token", "revoke", token.id());
         report.recordEvent(EventType.REVOKED, "join token");

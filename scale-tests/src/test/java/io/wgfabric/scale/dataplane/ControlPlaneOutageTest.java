@@ -2,7 +2,7 @@ package io.wgfabric.scale.dataplane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.UdpFlow;
 import io.wgfabric.simulation.cluster.FabricCluster;
@@ -43,7 +43,7 @@ final class ControlPlaneOutageTest {
         FabricNode restarted = cluster.node("p2");
         FabricNode rebuilt = cluster.node("p3");
         // This node's grace period of 15 s is shorter than any outage.
-        FabricNode ephemeral = cluster.addPeer(cluster.createToken(Role.PEER, 1, "--ephemeral", "--grace", "15s"));
+        FabricNode ephemeral = cluster.addPeer(cluster.createToken(NodeRole.PEER, 1, "--ephemeral", "--grace", "15s"));
         cluster.awaitMesh().requireComplete();
         int nodeCount = listNodes().size();
         try (UdpTrafficDriver traffic = UdpTrafficDriver.start(cluster, NodePair.all(cluster.nodes()), SEND_INTERVAL)) {

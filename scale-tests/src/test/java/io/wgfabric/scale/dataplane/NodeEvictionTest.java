@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.report.LatencyTarget;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
@@ -167,7 +167,7 @@ final class NodeEvictionTest {
     }
 
     private FabricNode addReplacementPeer() {
-        FabricNode node = cluster.addPeer(cluster.createToken(Role.PEER, 1));
+        FabricNode node = cluster.addPeer(cluster.createToken(NodeRole.PEER, 1));
         cluster.awaitMesh().requireComplete();
         return node;
     }
@@ -178,7 +178,7 @@ final class NodeEvictionTest {
 
         List<Double> seconds = new ArrayList<>();
         for (int round = 0; round < Math.max(1, ROUNDS / 3); round++) {
-            JoinToken token = cluster.createToken(Role.PEER, 2);
+            JoinToken token = cluster.createToken(NodeRole.PEER, 2);
             Set<FabricNode> joined = Set.copyOf(cluster.addPeers(2, token));
             cluster.awaitMesh().requireComplete();
             Set<String> keys = new TreeSet<>();

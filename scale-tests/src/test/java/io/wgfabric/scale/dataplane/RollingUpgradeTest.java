@@ -3,7 +3,7 @@ package io.wgfabric.scale.dataplane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.simulation.cluster.FabricCluster;
@@ -140,7 +140,7 @@ final class RollingUpgradeTest {
     }
 
     private void join(FabricNode manager) {
-        manager.launch(cluster.createToken(Role.MGMT, 1));
+        manager.launch(cluster.createToken(NodeRole.MGMT, 1));
         manager.awaitReady();
     }
 

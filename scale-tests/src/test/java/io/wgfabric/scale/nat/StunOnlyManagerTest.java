@@ -1,6 +1,6 @@
 package io.wgfabric.scale.nat;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
@@ -22,12 +22,12 @@ final class StunOnlyManagerTest extends NamespaceTestBase {
 
     @Test
     void existingPeerBehindNatConnectsToNewPeer() {
-        FabricNode manager = cluster.createNode(Role.MGMT);
+        FabricNode manager = cluster.createNode(NodeRole.MGMT);
         manager.launch(null, "--no-tunnel", "--stun-port", "3478");
         await("the manager to become ready", () -> manager.machine().output().contains("is up."));
         NamespaceTestHost router = addHost("router");
         NatRouter.enable(router, NatRouter.Mapping.INDEPENDENT, 51_820);
-        FabricNode natPeer = cluster.createNode(Role.PEER, network.addBehind(router, "hidden", "10.1.1.2"));
+        FabricNode natPeer = cluster.createNode(NodeRole.PEER, network.addBehind(router, "hidden", "10.1.1.2"));
         natPeer.launch(cluster.peerToken());
         natPeer.awaitReady();
         table.addRow(cluster.addPeer(cluster.peerToken(), List.of()).machine().awaitPing(natPeer.v4()));

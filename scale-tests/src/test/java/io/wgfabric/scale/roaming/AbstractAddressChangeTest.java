@@ -3,7 +3,7 @@ package io.wgfabric.scale.roaming;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricCluster;
@@ -23,7 +23,7 @@ abstract class AbstractAddressChangeTest extends NamespaceTestBase {
 
     private static final String MANAGER_HOSTNAME = "managers.example";
 
-    private final FabricNode manager = cluster.createNode(Role.MGMT);
+    private final FabricNode manager = cluster.createNode(NodeRole.MGMT);
     private final List<NamespaceTestHost> hosts = List.of(manager.host(), addHost("a"), addHost("b"));
     private final boolean useHostname;
     private int addressChanges;

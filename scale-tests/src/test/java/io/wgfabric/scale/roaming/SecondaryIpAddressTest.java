@@ -2,7 +2,7 @@ package io.wgfabric.scale.roaming;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
@@ -23,7 +23,7 @@ final class SecondaryIpAddressTest extends NamespaceTestBase {
     void repliesFromSecondaryAddressToFirewalledPeer() {
         NamespaceTestHost serverHost = addHost("server");
         network.addAddress(serverHost, FLOATING_IP);
-        FabricNode server = cluster.createNode(Role.PEER, serverHost);
+        FabricNode server = cluster.createNode(NodeRole.PEER, serverHost);
         server.launch(cluster.peerToken(), "--advertise", FLOATING_IP.toString());
         server.awaitReady();
         NamespaceTestHost firewalledHost = addHost("client");

@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
@@ -227,7 +227,7 @@ public final class FabricCluster implements AutoCloseable {
     private final Builder config;
     private final TestNetwork network;
     private final List<FabricNode> nodes = new CopyOnWriteArrayList<>();
-    private final Map<Role, Integer> nodeCounts = new ConcurrentHashMap<>();
+    private final Map<NodeRole, Integer> nodeCounts = new ConcurrentHashMap<>();
     private @Nullable JoinToken peerToken;
     private @Nullable RestClient restClient;
 
@@ -305,14 +305,14 @@ public final class FabricCluster implements AutoCloseable {
     }
 
     /** Creates a node on a new machine without starting it. Nodes are named {@code m1}, {@code p1} and so on. */
-    public FabricNode createNode(Role role) {
+    public FabricNode createNode(NodeRole role) {
         int number = nodeCounts.merge(role, 1, Integer::sum);
-        return createNode(role, network.add((role == Role.MGMT ? "m" : "p") + number, role, number));
+        return createNode(role, network.add((role == NodeRole.MGMT ? "m" : "p") + number, role, number));
     }
 
     /** Creates a node on the given machine without starting it. The node has the same name as the machine. */
-    public FabricNode createNode(Role role, TestHost machine) {
-        FabricNode node = new FabricNode(machine, role == Role.MGMT, config);
+    public FabricNode createNode(NodeRole role, TestHost machine) {
+        FabricNode node = new FabricNode(machine, role == NodeRole.MGMT, config);
         nodes.add(node);
         nodes.sort(Comparator.comparing((FabricNode candidate) -> !candidate.isManager())
                 .thenComparing(FabricNode::address));
@@ -320,7 +320,8 @@ public final class FabricCluster implements AutoCloseable {
     }
 
     private void startEmbedded(EmbeddedApp embeddedApp) {
-        List<Address> addresses = Stream.generate(() -> createNode(Role.MGMT).address())
+        List<Address> addresses = Stream.generate(
+                        () -> createNode(NodeRole.MGMT).address())
                 .limit(config.managers)
                 .toList();
         nodes.forEach(node -> node.local().setCommand(embeddedApp.command(node.local(), addresses)));
@@ -329,12 +330,12 @@ public final class FabricCluster implements AutoCloseable {
 
     /** Adds a manager to the cluster. The first one bootstraps the cluster; later ones join with a single-use token. */
     public FabricNode addManager() {
-        return addManager(nodes.isEmpty() ? null : createToken(Role.MGMT, 1));
+        return addManager(nodes.isEmpty() ? null : createToken(NodeRole.MGMT, 1));
     }
 
     /** Adds a manager that joins with the given token. With a null token, it bootstraps the cluster instead. */
     public FabricNode addManager(@Nullable JoinToken token) {
-        return start(createNode(Role.MGMT), token, List.of());
+        return start(createNode(NodeRole.MGMT), token, List.of());
     }
 
     /** Adds a peer that joins with the shared {@link #peerToken}. */
@@ -344,7 +345,7 @@ public final class FabricCluster implements AutoCloseable {
 
     /** Adds a peer on the given machine and waits until it can ping a manager. */
     public FabricNode addPeer(TestHost machine) {
-        FabricNode peer = start(createNode(Role.PEER, machine), peerToken(), List.of());
+        FabricNode peer = start(createNode(NodeRole.PEER, machine), peerToken(), List.of());
         machine.awaitPing(manager().v4());
         return peer;
     }
@@ -359,7 +360,7 @@ public final class FabricCluster implements AutoCloseable {
      * FabricNode#joinTimings}.
      */
     public FabricNode addPeer(JoinToken token, List<FabricNode> pingTargets) {
-        FabricNode peer = createNode(Role.PEER);
+        FabricNode peer = createNode(NodeRole.PEER);
         return start(peer, token, pingTargets.stream().map(FabricNode::v4).toList());
     }
 
@@ -407,13 +408,13 @@ public final class FabricCluster implements AutoCloseable {
     /** Returns the join token shared by this cluster's peers, creating it on first use. */
     public synchronized JoinToken peerToken() {
         if (peerToken == null) {
-            peerToken = createToken(Role.PEER, TOKEN_USES);
+            peerToken = createToken(NodeRole.PEER, TOKEN_USES);
         }
         return peerToken;
     }
 
     /** Creates a 24-hour join token with extra {@code fabric token create} options. Zero uses means unlimited. */
-    public JoinToken createToken(Role role, int uses, String... options) {
+    public JoinToken createToken(NodeRole role, int uses, String... options) {
         Object limit = uses == 0 ? "unlimited" : uses;
         List<String> command = ExternalCommandRunner.args(
                 "token", "create", "--role", role.text(), "--ttl", "24h", "--uses", limit, List.of(options));
@@ -444,7 +445,7 @@ public final class FabricCluster implements AutoCloseable {
                     network.directory().resolve("operator.json"),
                     TestFileUtils.read(first.hostPath(first.dataDirectory().resolve("operator.json")), 0));
             restClient = new RestClient(
-                    (LocalTestHost) network.add("client", Role.MGMT, MAX_NODES), credentialFile, this::managers);
+                    (LocalTestHost) network.add("client", NodeRole.MGMT, MAX_NODES), credentialFile, this::managers);
         }
         return restClient;
     }

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
@@ -50,7 +50,7 @@ final class RestRequestForwarder {
         tls = TlsContexts.context(new ClusterTrustManager(
                 Certificates.decode(operator.authority()),
                 operator.cluster(),
-                identity -> identity.role() == Role.MGMT,
+                identity -> identity.role() == NodeRole.MGMT,
                 InstantSource.system()));
     }
 

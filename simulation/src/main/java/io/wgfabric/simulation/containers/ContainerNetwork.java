@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.containers;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
@@ -44,7 +44,8 @@ public final class ContainerNetwork extends TestNetwork {
         if (DockerEngine.removeAbandoned() > 0) {
             progress.accept("Removed leftover containers from an earlier run that was killed");
         }
-        boolean denied = privilege == ContainerPrivilege.AUTO && !DockerEngine.allowsPrivileged(image(Role.PEER, tag));
+        boolean denied =
+                privilege == ContainerPrivilege.AUTO && !DockerEngine.allowsPrivileged(image(NodeRole.PEER, tag));
         if (denied) {
             progress.accept(
                     "Docker does not allow privileged containers; falling back to " + ContainerPrivilege.NET_ADMIN);
@@ -54,7 +55,7 @@ public final class ContainerNetwork extends TestNetwork {
 
     /** Returns the reason why a container network cannot be created on this host, or empty if it can. */
     public static Optional<String> unavailableReason(String tag) {
-        return DockerEngine.unavailableReason(List.of(image(Role.MGMT, tag), image(Role.PEER, tag)));
+        return DockerEngine.unavailableReason(List.of(image(NodeRole.MGMT, tag), image(NodeRole.PEER, tag)));
     }
 
     /** Skips the calling test and prints the reason. With {@code -Dfabric.engine=required}, fails the test instead. */
@@ -66,11 +67,11 @@ public final class ContainerNetwork extends TestNetwork {
         throw new TestAbortedException(reason);
     }
 
-    private static String image(Role role, String tag) {
-        return "wireguard-fabric/" + (role == Role.MGMT ? "manager:" : "agent:") + tag;
+    private static String image(NodeRole role, String tag) {
+        return "wireguard-fabric/" + (role == NodeRole.MGMT ? "manager:" : "agent:") + tag;
     }
 
-    String image(Role role) {
+    String image(NodeRole role) {
         return image(role, tag);
     }
 
@@ -88,7 +89,7 @@ public final class ContainerNetwork extends TestNetwork {
     }
 
     @Override
-    public synchronized TestHost add(String name, Role role, int number) {
+    public synchronized TestHost add(String name, NodeRole role, int number) {
         requireOpen();
         ContainerTestHost machine = new ContainerTestHost(this, name, role, address(underlay.subnet(), role, number));
         machines.add(machine);

@@ -10,7 +10,7 @@ import com.github.dockerjava.api.model.Capability;
 import com.github.dockerjava.api.model.Device;
 import com.github.dockerjava.api.model.HealthCheck;
 import com.github.dockerjava.api.model.HostConfig;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
@@ -65,7 +65,7 @@ final class ContainerTestHost extends TestHost {
     private volatile @Nullable PersistentShell shell;
     private volatile int outputOffset;
 
-    ContainerTestHost(ContainerNetwork network, String name, Role role, Address address) {
+    ContainerTestHost(ContainerNetwork network, String name, NodeRole role, Address address) {
         super(name, "/tmp/lab");
         this.address = address;
         underlay = network.underlay();
@@ -80,7 +80,7 @@ final class ContainerTestHost extends TestHost {
             HostConfig hostConfig = HostConfig.newHostConfig()
                     .withNetworkMode(underlay.id())
                     .withSysctls(SYSCTLS)
-                    .withCpuShares((role == Role.MGMT ? MANAGER_WEIGHT : 1) * CPU_SHARES);
+                    .withCpuShares((role == NodeRole.MGMT ? MANAGER_WEIGHT : 1) * CPU_SHARES);
             if (network.isPrivileged()) {
                 hostConfig.withPrivileged(true);
             } else {

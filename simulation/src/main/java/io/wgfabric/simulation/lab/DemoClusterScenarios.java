@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.lab;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
@@ -48,10 +48,10 @@ public final class DemoClusterScenarios {
     private final DemoClusterConsole console;
     private final DemoClusterReport report;
     private final Map<FabricNode, Duration> joinTimes = new HashMap<>();
-    private final Map<Role, JoinToken> tokens = new EnumMap<>(Role.class);
+    private final Map<NodeRole, JoinToken> tokens = new EnumMap<>(NodeRole.class);
     private @Nullable FabricNode killedLeader;
 
-    /** Prepares the demo scenarios for an empty cluster, printing to standard output. */
+    /** Creates the scenarios for a cluster that has no nodes yet. They print their progress to standard output. */
     public DemoClusterScenarios(FabricCluster fabric) {
         this(fabric, new DemoClusterConsole(System.out, false, false), new DemoClusterReport());
     }
@@ -79,7 +79,7 @@ public final class DemoClusterScenarios {
         step(title, () -> report.check(checkName, true, action.get()));
     }
 
-    private JoinToken token(Role role) {
+    private JoinToken token(NodeRole role) {
         return Objects.requireNonNull(tokens.get(role), "bootstrapAndJoin must run first");
     }
 
@@ -90,25 +90,25 @@ public final class DemoClusterScenarios {
             return manager + " is listening on " + fabric.manager().address();
         });
         step("2. Create join tokens", () -> {
-            tokens.put(Role.MGMT, fabric.createToken(Role.MGMT, managers));
-            tokens.put(Role.PEER, fabric.createToken(Role.PEER, peers));
+            tokens.put(NodeRole.MGMT, fabric.createToken(NodeRole.MGMT, managers));
+            tokens.put(NodeRole.PEER, fabric.createToken(NodeRole.PEER, peers));
             return "created a manager token and a token for " + peers + " peers";
         });
         if (managers > 1) {
             step(
                     "3. Join the remaining managers",
-                    () -> Stream.generate(() -> addManager(token(Role.MGMT)))
+                    () -> Stream.generate(() -> addManager(token(NodeRole.MGMT)))
                             .limit(managers - 1)
                             .map(node -> node + " " + Durations.format(joinTimes.getOrDefault(node, Duration.ZERO)))
                             .collect(Collectors.joining(", ")));
         }
-        step("4. Join the peers", () -> recordJoinTimes(fabric.addPeers(peers, token(Role.PEER))));
+        step("4. Join the peers", () -> recordJoinTimes(fabric.addPeers(peers, token(NodeRole.PEER))));
         step("   Reject invalid join tokens", () -> {
-            expectJoinRejected("an exhausted token", token(Role.PEER), "usage limit");
-            expectJoinRejected("a token for the wrong role", token(Role.MGMT), "role");
+            expectJoinRejected("an exhausted token", token(NodeRole.PEER), "usage limit");
+            expectJoinRejected("a token for the wrong role", token(NodeRole.MGMT), "role");
             JsonNode tokenList = fabric.runCliJson("token", "list");
             List<Integer> useCounts =
-                    List.of(useCount(tokenList, token(Role.MGMT)), useCount(tokenList, token(Role.PEER)));
+                    List.of(useCount(tokenList, token(NodeRole.MGMT)), useCount(tokenList, token(NodeRole.PEER)));
             boolean passed = useCounts.equals(List.of(managers - 1, peers)) && listsAllNodes(fabric.manager());
             return report.check(
                     "Each join consumes one token use",
@@ -172,13 +172,13 @@ public final class DemoClusterScenarios {
 
     private void joinAfterFailover() {
         checkedStep("   Create another join token", "Cluster accepts writes after failover", () -> {
-            Duration elapsed = Durations.measure(() -> tokens.put(Role.PEER, fabric.createToken(Role.PEER, 2)));
+            Duration elapsed = Durations.measure(() -> tokens.put(NodeRole.PEER, fabric.createToken(NodeRole.PEER, 2)));
             return Durations.format(elapsed) + " via " + fabric.manager();
         });
         checkedStep(
                 "   Join another peer",
                 "New peer joins after failover",
-                () -> recordJoinTimes(fabric.addPeers(1, token(Role.PEER))));
+                () -> recordJoinTimes(fabric.addPeers(1, token(NodeRole.PEER))));
     }
 
     /** Adds peers until the cluster has the given number. */
@@ -214,7 +214,7 @@ public final class DemoClusterScenarios {
             String details = pingStats + " (both directions)";
             return report.check("No packet loss during key rotation of " + peer, pingStats.lost() == 0, details);
         });
-        JoinToken token = token(Role.PEER);
+        JoinToken token = token(NodeRole.PEER);
         step("7. Run CLI commands on a follower", () -> checkFollowerOperations(token));
         step("   Reject a revoked token", () -> {
             String output = expectJoinRejected("a revoked token", token, "was revoked");

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.machine;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import java.nio.file.Files;
@@ -33,7 +33,7 @@ public abstract class TestNetwork implements AutoCloseable {
         AtomicInteger lastHost = new AtomicInteger(ThreadLocalRandom.current().nextInt(250) << 8);
         TestNetwork network = new TestNetwork(logDirectory) {
             @Override
-            public TestHost add(String name, Role role, int number) {
+            public TestHost add(String name, NodeRole role, int number) {
                 return new LocalTestHost(this, name, subnet.at(lastHost.incrementAndGet()));
             }
         };
@@ -45,11 +45,11 @@ public abstract class TestNetwork implements AutoCloseable {
      * Adds a machine for a node. {@code name} must be short and alphanumeric. {@code number} is the node's 1-based
      * index among the nodes with the same role.
      */
-    public abstract TestHost add(String name, Role role, int number);
+    public abstract TestHost add(String name, NodeRole role, int number);
 
     /** Returns a machine's address in the subnet. Managers start at .0.11 and peers at .1.1. */
-    protected static Address address(Prefix subnet, Role role, int number) {
-        return subnet.at((role == Role.MGMT ? 10L : 256L) + number);
+    protected static Address address(Prefix subnet, NodeRole role, int number) {
+        return subnet.at((role == NodeRole.MGMT ? 10L : 256L) + number);
     }
 
     /** Returns the ID that labels all resources of this network. */

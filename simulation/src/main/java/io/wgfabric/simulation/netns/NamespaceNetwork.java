@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.netns;
 
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.simulation.machine.Await;
@@ -164,7 +164,7 @@ public final class NamespaceNetwork extends TestNetwork {
     }
 
     @Override
-    public NamespaceTestHost add(String name, Role role, int number) {
+    public NamespaceTestHost add(String name, NodeRole role, int number) {
         return add(name, address(SUBNET, role, number).toString());
     }
 

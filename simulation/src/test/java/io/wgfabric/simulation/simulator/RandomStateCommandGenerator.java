@@ -5,8 +5,8 @@ import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -82,7 +82,7 @@ final class RandomStateCommandGenerator {
     private Command createToken(SplittableRandom random) {
         return new InternalCommand.CreateToken(
                 TokenId.of(++tokenCount),
-                random.nextInt(6) == 0 ? Role.MGMT : Role.PEER,
+                random.nextInt(6) == 0 ? NodeRole.MGMT : NodeRole.PEER,
                 null,
                 random.nextBoolean()
                         ? Duration.ofSeconds(1 + random.nextInt(120))
@@ -100,7 +100,7 @@ final class RandomStateCommandGenerator {
     private GeneratedCommand join(SplittableRandom random) {
         TokenId token = recentToken(random);
         long number = ++nodeCount;
-        Role role = random.nextInt(8) == 0 ? Role.MGMT : Role.PEER;
+        NodeRole role = random.nextInt(8) == 0 ? NodeRole.MGMT : NodeRole.PEER;
         InternalCommand.JoinNode join = new InternalCommand.JoinNode(
                 token,
                 NodeId.of(number),
@@ -108,7 +108,7 @@ final class RandomStateCommandGenerator {
                 null,
                 new NodePublicKeys(key(2 * number), key(2 * number + 1)),
                 ENDPOINTS,
-                role == Role.MGMT ? new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null) : null);
+                role == NodeRole.MGMT ? new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null) : null);
         return new GeneratedCommand(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), join);
     }
 

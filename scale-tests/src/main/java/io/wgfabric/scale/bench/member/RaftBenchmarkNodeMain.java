@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench.member;
 
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedStateMachine;
-import io.wgfabric.jgroups.JGroupsLog;
+import io.wgfabric.jgroups.RaftReplicatedLog;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Locale;
@@ -51,7 +51,7 @@ public final class RaftBenchmarkNodeMain {
     /** Runs the member with the arguments from {@link BenchmarkMemberConfig#toArguments}. Member 0 bootstraps. */
     public static void main(String[] arguments) throws Exception {
         BenchmarkMemberConfig config = BenchmarkMemberConfig.parse(arguments);
-        JGroupsLog.Builder builder = JGroupsLog.builder()
+        RaftReplicatedLog.Builder builder = RaftReplicatedLog.builder()
                 .cluster("bench")
                 .self(config.id())
                 .bind(config.bindAddress())
@@ -61,14 +61,14 @@ public final class RaftBenchmarkNodeMain {
         if (config.index() == 0) {
             builder.bootstrap();
         }
-        try (JGroupsLog log = builder.build()) {
+        try (RaftReplicatedLog log = builder.build()) {
             log.start(new CounterReplica());
             BenchmarkRpcServer.serve(config.clientAddress(), new FabricLogBackend(log));
             Thread.currentThread().join();
         }
     }
 
-    private record FabricLogBackend(JGroupsLog log) implements BenchmarkRpcServer.LogBackend {
+    private record FabricLogBackend(RaftReplicatedLog log) implements BenchmarkRpcServer.LogBackend {
         @Override
         public CompletionStage<byte[]> append(byte[] command) {
             return log.append(command, APPEND_TIMEOUT);

@@ -47,11 +47,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Callbacks on the returned stages run on an internal thread and must not block.
  */
-public final class JGroupsLog implements ReplicatedLog {
+public final class RaftReplicatedLog implements ReplicatedLog {
     private final RaftNode node;
     private volatile RaftLogMetricsListener meter = RaftLogMetricsListener.NONE;
 
-    private JGroupsLog(RaftNode node) {
+    private RaftReplicatedLog(RaftNode node) {
         this.node = node;
     }
 
@@ -158,7 +158,9 @@ public final class JGroupsLog implements ReplicatedLog {
         node.close();
     }
 
-    /** Builds a {@link JGroupsLog}. Cluster name, member ID, bind address, directory and members are required. */
+    /**
+     * Builds a {@link RaftReplicatedLog}. Cluster name, member ID, bind address, directory and members are required.
+     */
     public static final class Builder {
         private static final Pattern NAME_PATTERN = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
 
@@ -356,7 +358,7 @@ public final class JGroupsLog implements ReplicatedLog {
         }
 
         /** Creates the log. No disk or network I/O happens until {@link ReplicatedLog#start}. */
-        public JGroupsLog build() {
+        public RaftReplicatedLog build() {
             InetSocketAddress address = Objects.requireNonNull(bind, "bind");
             if (address.isUnresolved() || (advertised != null && advertised.isUnresolved())) {
                 throw new ReplicatedLogException(
@@ -377,7 +379,7 @@ public final class JGroupsLog implements ReplicatedLog {
                     tls,
                     memberIdExtractor,
                     sourceFilter);
-            return new JGroupsLog(new RaftNode(
+            return new RaftReplicatedLog(new RaftNode(
                     Objects.requireNonNull(cluster, "cluster"),
                     epoch,
                     Objects.requireNonNull(self, "self"),

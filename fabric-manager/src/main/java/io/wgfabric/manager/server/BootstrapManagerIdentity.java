@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.KeyPairs;
@@ -20,14 +20,14 @@ import java.time.InstantSource;
 import java.util.List;
 
 /** The credentials for bootstrapping the first manager of a new or restored cluster. No join token is needed. */
-record FirstManagerIdentity(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X509Certificate certificate) {
+record BootstrapManagerIdentity(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X509Certificate certificate) {
 
-    static FirstManagerIdentity prepare(ClusterKeyring keyring, InstantSource clock) {
+    static BootstrapManagerIdentity prepare(ClusterKeyring keyring, InstantSource clock) {
         NodeId self = NodeId.of(new SecureRandom().nextLong());
         KeyPair tlsKeyPair = KeyPairs.generateP256();
-        NodeIdentity identity = new NodeIdentity(keyring.cluster(), Role.MGMT, self);
+        NodeIdentity identity = new NodeIdentity(keyring.cluster(), NodeRole.MGMT, self);
         X509Certificate certificate = keyring.ca().issueNode(tlsKeyPair.getPublic(), identity, clock.instant());
-        return new FirstManagerIdentity(keyring, self, tlsKeyPair, certificate);
+        return new BootstrapManagerIdentity(keyring, self, tlsKeyPair, certificate);
     }
 
     ManagerCredentials credentials() {
@@ -42,7 +42,8 @@ record FirstManagerIdentity(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyP
             ServerSettings settings,
             AdvertisedAddresses advertised) {
         NodeName name = new NodeName(settings.name());
-        JoinNode join = new JoinNode(null, self, Role.MGMT, name, keys, advertised.endpoints(), advertised.services());
+        JoinNode join =
+                new JoinNode(null, self, NodeRole.MGMT, name, keys, advertised.endpoints(), advertised.services());
         BootstrapCommandSubmitter.submit(fabric, actor, "first-manager:" + self, join);
         return Netmap.of(fabric.view()).orElseThrow();
     }
@@ -52,7 +53,7 @@ record FirstManagerIdentity(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyP
                 keyring.cluster(),
                 self,
                 netmap.member(self).orElseThrow().name(),
-                Role.MGMT,
+                NodeRole.MGMT,
                 List.of(advertised.services().api()),
                 settings.tunnel() ? settings.interfaceName() : null,
                 advertised.endpoints().mainPort(),
@@ -62,6 +63,6 @@ record FirstManagerIdentity(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyP
 
     @Override
     public String toString() {
-        return "FirstManagerIdentity[" + self + "]";
+        return "BootstrapManagerIdentity[" + self + "]";
     }
 }

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the replicated log with real members and JGroups on the loopback address. */
 @Tag("integration")
-class JGroupsLogTest {
+class RaftReplicatedLogTest {
     private Path directory = Path.of("");
     private RaftTestCluster cluster = new RaftTestCluster(directory);
 
@@ -299,7 +299,7 @@ class JGroupsLogTest {
         awaitUntil(() -> changes.get() > 0 && a.connected().equals(Set.of("a", "b")));
 
         Path inUse = directory.resolve("a");
-        JGroupsLog second = LoopbackRaftClusterConfig.builder(
+        RaftReplicatedLog second = LoopbackRaftClusterConfig.builder(
                         cluster.name(), "a", TestPorts.allocate(), inUse, List.of())
                 .build();
         ReplicatedLogException rejection =

@@ -3,7 +3,7 @@ package io.wgfabric.api.common;
 import java.util.Locale;
 
 /** The role of a node, or of the nodes that a join token admits. */
-public enum Role {
+public enum NodeRole {
     /** A manager, which replicates the state, serves the API and is part of the mesh. */
     MGMT,
     /** A peer, which runs only the agent. */
@@ -16,11 +16,11 @@ public enum Role {
      *
      * @throws IllegalArgumentException if the text is not a role
      */
-    public static Role parse(String text) {
+    public static NodeRole parse(String text) {
         if (text.equals("manager")) {
             return MGMT;
         }
-        for (Role role : values()) {
+        for (NodeRole role : values()) {
             if (role.text().equals(text)) {
                 return role;
             }
