@@ -114,7 +114,7 @@ class AccessPolicyCommandTest extends ClusterTestBase {
         assertEquals(
                 "db.fabric.internal resolves to 10.1.2.3 on all nodes.\n", run(0, "dns", "add", "db", "A", "10.1.2.3"));
         assertTrue(run(1, "dns", "add", "db-1", "A", "10.1.2.3").contains("belongs to node"));
-        assertTrue(run(2, "dns", "add", "www", "A", "web-1").contains("of type CNAME"));
+        assertTrue(run(2, "dns", "add", "www", "A", "web-1").contains("use type CNAME"));
         run(0, "dns", "add", "www", "CNAME", "web-1");
         assertTrue(run(1, "node", "rename", "db-1", "www").contains("is used by a DNS record"));
         assertEquals("corp.example\n", run(0, "dns", "domain", "corp.example"));

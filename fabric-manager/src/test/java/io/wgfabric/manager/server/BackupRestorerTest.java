@@ -194,7 +194,7 @@ class BackupRestorerTest extends ClusterTestBase {
         assertVerifyFails(BackupException.class, "not a WireGuard Fabric backup file", key, key);
         assertVerifyFails(IOException.class, "chmod 600", file, file);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
-        assertVerifyFails(IOException.class, "not a valid sealing key file", file, file);
+        assertVerifyFails(IOException.class, "is not a sealing key file", file, file);
         assertVerifyFails(IOException.class, "file not found", root.resolve("nothing"), key);
         Executable restoreOverOther = () -> restore("other", TestCluster.settings("m1"));
         assertOneLineFailure(IOException.class, "in use", restoreOverOther);
