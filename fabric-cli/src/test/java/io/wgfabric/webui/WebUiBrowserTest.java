@@ -94,6 +94,8 @@ class WebUiBrowserTest {
         page.reload();
         assertThat(BrowserTestActions.heading(page, "Sign in")).isVisible();
         assertEquals(List.of(), page.context().cookies());
+        // A poll that is in flight during the sign-out gets a 401.
+        browser.discardUnauthorizedErrors();
     }
 
     @Test
