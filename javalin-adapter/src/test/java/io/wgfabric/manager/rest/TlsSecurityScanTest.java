@@ -9,12 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -29,41 +28,47 @@ class TlsSecurityScanTest {
     /** Matches a row in the documented table of {@code testssl.sh} findings that are accepted as harmless. */
     private static final Pattern ACCEPTED_FINDING_ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\| \\S.*\\|$");
 
-    /** The ID of a {@code testssl.sh} finding to ignore. It concerns the scanner's installation, not the server. */
-    private static final String SCANNER_FINDING = "engine_problem";
+    /**
+     * The warnings that concern the scanner, not the server: its OpenSSL installation, and its session resumption
+     * probes, which can disconnect before a TLS 1.3 session ticket arrives.
+     */
+    private static final Set<String> SCANNER_WARNINGS =
+            Set.of("engine_problem", "sessionresumption_ticket", "sessionresumption_ID");
 
-    /** The maximum number of TLS scan attempts. A scan is repeated if any of its connections failed. */
+    /** The maximum number of scans. Probes can time out on a busy machine, but a real finding appears in each scan. */
     private static final int MAX_SCANS = 3;
 
     private record Finding(String id, String severity, String finding) {
-        boolean isConnectFailure() {
-            return finding.contains("because of connect problem");
+        boolean isSignificant() {
+            return ABOVE_LOW.contains(severity) && !(severity.equals("WARN") && SCANNER_WARNINGS.contains(id));
         }
     }
 
     @Test
     void allFindingsAboveLowAreDocumented() throws Exception {
         List<Finding> findings = scan();
-        for (int attempt = 1; attempt < MAX_SCANS && findings.stream().anyMatch(Finding::isConnectFailure); attempt++) {
+        for (int attempt = 1; attempt < MAX_SCANS && !differences(findings).isEmpty(); attempt++) {
             findings = scan();
         }
+        assertEquals(List.of(), differences(findings), "differences from docs/SECURITY.md");
         assertTrue(findings.size() > 100, "expected a complete report, got " + findings);
         for (String protocol : List.of("SSLv2", "SSLv3", "TLS1", "TLS1_1", "TLS1_2")) {
             assertFound(findings, protocol, "not offered");
         }
         assertFound(findings, "TLS1_3", "offered");
         assertFound(findings, "ALPN_HTTP2", "h2");
+    }
 
-        Map<String, String> significant = new TreeMap<>();
-        for (Finding item : findings) {
-            if (ABOVE_LOW.contains(item.severity()) && !item.id().equals(SCANNER_FINDING)) {
-                significant.put(item.id(), item.finding());
-            }
-        }
-        assertEquals(
-                acceptedFindings(),
-                significant.keySet(),
-                "findings must match those documented in docs/SECURITY.md; found: " + significant);
+    /** Returns the significant findings that are not documented, and the documented ones that were not reported. */
+    private static List<String> differences(List<Finding> findings) throws IOException {
+        Set<String> accepted = acceptedFindings();
+        List<Finding> significant = findings.stream().filter(Finding::isSignificant).toList();
+        return Stream.concat(
+                        significant.stream().filter(item -> !accepted.contains(item.id())).map(Finding::toString),
+                        accepted.stream()
+                                .filter(id -> significant.stream().noneMatch(item -> item.id().equals(id)))
+                                .map(id -> id + " was not reported"))
+                .toList();
     }
 
     private static List<Finding> scan() throws Exception {

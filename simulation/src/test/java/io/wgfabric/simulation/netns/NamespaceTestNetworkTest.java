@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.ToIntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -93,14 +94,26 @@ final class NamespaceTestNetworkTest {
             try (ContinuousPing pings = new ContinuousPing(one, TWO, Duration.ofMillis(10))) {
                 pings.awaitReplies(10);
                 setPingReplies(two, false);
-                Await.sleep(Duration.ofMillis(200));
+                Await.until("10 unanswered pings", () -> unansweredPings(two) >= 10);
                 setPingReplies(two, true);
                 pings.awaitReplies(10);
                 PingStats stats = pings.stop();
-                assertTrue(stats.lost() >= 10 && stats.lost() <= 60, stats::toString);
+                assertEquals(unansweredPings(two), stats.lost(), stats::toString);
                 assertEquals(Duration.ofMillis(10L * stats.lost()), stats.longestOutage(), stats::toString);
             }
         }
+    }
+
+    /** Returns the number of ICMP echo requests that the host's kernel received but did not answer. */
+    private static int unansweredPings(NamespaceTestHost host) {
+        List<List<String>> rows = host.runChecked("grep", "^Icmp:", "/proc/net/snmp")
+                .out()
+                .lines()
+                .map(line -> List.of(line.split(" ")))
+                .toList();
+        ToIntFunction<String> counter =
+                name -> Integer.parseInt(rows.get(1).get(rows.get(0).indexOf(name)));
+        return counter.applyAsInt("InEchos") - counter.applyAsInt("OutEchoReps");
     }
 
     private static void setPingReplies(NamespaceTestHost host, boolean enabled) {
