@@ -62,11 +62,15 @@ class TlsSecurityScanTest {
     /** Returns the significant findings that are not documented, and the documented ones that were not reported. */
     private static List<String> differences(List<Finding> findings) throws IOException {
         Set<String> accepted = acceptedFindings();
-        List<Finding> significant = findings.stream().filter(Finding::isSignificant).toList();
+        List<Finding> significant =
+                findings.stream().filter(Finding::isSignificant).toList();
         return Stream.concat(
-                        significant.stream().filter(item -> !accepted.contains(item.id())).map(Finding::toString),
+                        significant.stream()
+                                .filter(item -> !accepted.contains(item.id()))
+                                .map(Finding::toString),
                         accepted.stream()
-                                .filter(id -> significant.stream().noneMatch(item -> item.id().equals(id)))
+                                .filter(id -> significant.stream()
+                                        .noneMatch(item -> item.id().equals(id)))
                                 .map(id -> id + " was not reported"))
                 .toList();
     }
