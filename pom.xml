@@ -36,7 +36,7 @@
     <module>fabric-bom</module>
     <module>fabric-api</module>
     <module>fabric-core</module>
-    <module>fabric-jgroups</module>
+    <module>fabric-raft</module>
     <module>fabric-agent</module>
     <module>fabric-test</module>
     <module>fabric-manager</module>
@@ -129,7 +129,7 @@
       </dependency>
       <dependency>
         <groupId>io.wgfabric</groupId>
-        <artifactId>fabric-jgroups</artifactId>
+        <artifactId>fabric-raft</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

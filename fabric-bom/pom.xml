@@ -44,7 +44,7 @@
       </dependency>
       <dependency>
         <groupId>io.wgfabric</groupId>
-        <artifactId>fabric-jgroups</artifactId>
+        <artifactId>fabric-raft</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

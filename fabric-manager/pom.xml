@@ -21,7 +21,7 @@
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-jgroups</artifactId>
+      <artifactId>fabric-raft</artifactId>
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>

@@ -70,7 +70,7 @@ final class ServerCommand {
     private static final Duration INITIAL_TOKEN_TTL = Duration.ofHours(24);
 
     static ManagerDependencies environment(PrintWriter err) {
-        return environment(err, ReplicatedLogFactory::jgroups);
+        return environment(err, ReplicatedLogFactory::builtIn);
     }
 
     private static ManagerDependencies environment(PrintWriter err, ReplicatedLogFactory replication) {

@@ -92,13 +92,13 @@ final class ServerOptions {
     /** Returns a factory for the Raft log. Unlike the other options, the election timeout is not persisted. */
     ReplicatedLogFactory replication() {
         if (electionTimeout == null) {
-            return ReplicatedLogFactory::jgroups;
+            return ReplicatedLogFactory::builtIn;
         }
         if (electionTimeout < MIN_ELECTION_TIMEOUT_MILLIS || electionTimeout > MAX_ELECTION_TIMEOUT_MILLIS) {
             throw new IllegalArgumentException("--election-timeout must be between " + MIN_ELECTION_TIMEOUT_MILLIS
                     + " and " + MAX_ELECTION_TIMEOUT_MILLIS + " ms, but was " + electionTimeout);
         }
-        return ReplicatedLogFactory.jgroups(Duration.ofMillis(electionTimeout));
+        return ReplicatedLogFactory.builtIn(Duration.ofMillis(electionTimeout));
     }
 
     Path dataDir() {

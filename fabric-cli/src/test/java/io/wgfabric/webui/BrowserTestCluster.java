@@ -48,7 +48,7 @@ final class BrowserTestCluster implements AutoCloseable {
         nodes = new SimulatedNodes(root, pairReporter);
         ManagerDependencies environment = new ManagerDependencies(
                 RestServer.FRONTEND,
-                ReplicatedLogFactory::jgroups,
+                ReplicatedLogFactory::builtIn,
                 new FakeAgentLauncher(),
                 InstantSource.system(),
                 line -> {});

@@ -220,7 +220,7 @@ public final class EmbeddedManager implements AutoCloseable {
     private ManagerServer openWithRetry() throws InterruptedException {
         ManagerDependencies environment = new ManagerDependencies(
                 new ApplicationHttpServer(),
-                ReplicatedLogFactory::jgroups,
+                ReplicatedLogFactory::builtIn,
                 new InProcessAgentLauncher(),
                 InstantSource.system(),
                 line -> updateStatus(Phase.STARTING, line));

@@ -54,7 +54,7 @@ final class ModuleBoundariesTest {
     void coreDoesNotDependOnRaftAgentOrServer() {
         assertNoDependency(
                 "io.wgfabric.core..",
-                "io.wgfabric.jgroups..",
+                "io.wgfabric.raft..",
                 "io.wgfabric.agent..",
                 "io.wgfabric.manager..",
                 "io.wgfabric.javalin..",
@@ -68,7 +68,7 @@ final class ModuleBoundariesTest {
     @Test
     void replicationDoesNotDependOnAgentOrServer() {
         assertNoDependency(
-                "io.wgfabric.jgroups..",
+                "io.wgfabric.raft..",
                 "io.wgfabric.agent..",
                 "io.wgfabric.manager..",
                 "io.wgfabric.javalin..",
@@ -81,7 +81,7 @@ final class ModuleBoundariesTest {
     void agentDoesNotDependOnRaftOrServer() {
         assertNoDependency(
                 "io.wgfabric.agent..",
-                "io.wgfabric.jgroups..",
+                "io.wgfabric.raft..",
                 "io.wgfabric.manager..",
                 "io.wgfabric.javalin..",
                 "io.wgfabric.cli..",

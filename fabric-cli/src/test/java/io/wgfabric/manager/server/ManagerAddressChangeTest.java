@@ -40,7 +40,7 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
 
     private final ManagerDependencies environment = new ManagerDependencies(
             RestServer.FRONTEND,
-            ReplicatedLogFactory::jgroups,
+            ReplicatedLogFactory::builtIn,
             TestCluster.environment().agentLauncher(),
             TestCluster.environment().clock(),
             progressMessages::add);

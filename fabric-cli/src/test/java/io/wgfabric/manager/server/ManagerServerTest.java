@@ -112,7 +112,7 @@ class ManagerServerTest extends ClusterTestBase {
         String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
         cluster.join("m2", token);
         AtomicBoolean partitioned = new AtomicBoolean();
-        ReplicatedLogFactory partitionable = config -> ReplicatedLogFactory.jgroups(new ReplicatedLogFactory.LogConfig(
+        ReplicatedLogFactory partitionable = config -> ReplicatedLogFactory.builtIn(new ReplicatedLogFactory.LogConfig(
                 config.cluster(),
                 config.epoch(),
                 config.self(),
@@ -167,7 +167,7 @@ class ManagerServerTest extends ClusterTestBase {
 
     private static ManagerDependencies faultInjectingEnvironment(List<FaultInjectingLog> logs) {
         return TestCluster.environment(config -> {
-            FaultInjectingLog log = new FaultInjectingLog(ReplicatedLogFactory.jgroups(config));
+            FaultInjectingLog log = new FaultInjectingLog(ReplicatedLogFactory.builtIn(config));
             logs.add(log);
             return log;
         });

@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.jgroups.RaftReplicatedLog;
+import io.wgfabric.raft.RaftReplicatedLog;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -57,7 +57,7 @@ public interface ReplicatedLogFactory {
     ReplicatedLog open(LogConfig config);
 
     /** Opens the Raft log that is used in production, which communicates over JGroups. */
-    static ReplicatedLog jgroups(LogConfig config) {
+    static ReplicatedLog builtIn(LogConfig config) {
         return build(builder(config), config);
     }
 
@@ -67,7 +67,7 @@ public interface ReplicatedLogFactory {
      * @param electionTimeout the minimum time without a heartbeat before a follower starts an election; it waits up to
      *     twice as long. A leader sends five heartbeats in this time
      */
-    static ReplicatedLogFactory jgroups(Duration electionTimeout) {
+    static ReplicatedLogFactory builtIn(Duration electionTimeout) {
         return config -> build(
                 builder(config).timing(electionTimeout, electionTimeout.dividedBy(HEARTBEATS_PER_TIMEOUT)), config);
     }

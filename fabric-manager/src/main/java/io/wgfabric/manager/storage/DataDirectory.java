@@ -9,7 +9,7 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.storage.NodeDataFileName;
-import io.wgfabric.jgroups.StoppedNodeRaftLog;
+import io.wgfabric.raft.StoppedNodeRaftLog;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

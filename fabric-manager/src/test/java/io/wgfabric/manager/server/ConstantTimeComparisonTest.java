@@ -20,7 +20,7 @@ class ConstantTimeComparisonTest {
     private static final List<String> MODULES = List.of(
             "fabric-api",
             "fabric-core",
-            "fabric-jgroups",
+            "fabric-raft",
             "fabric-agent",
             "fabric-manager",
             "javalin-adapter",

@@ -83,7 +83,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     static ManagerDependencies environment() {
-        return environment(ReplicatedLogFactory::jgroups);
+        return environment(ReplicatedLogFactory::builtIn);
     }
 
     static ManagerDependencies environment(ReplicatedLogFactory logFactory) {
@@ -135,7 +135,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public ManagerServer init(String name, InstantSource clock) throws IOException {
-        return init(name, environment(ReplicatedLogFactory::jgroups, clock));
+        return init(name, environment(ReplicatedLogFactory::builtIn, clock));
     }
 
     ManagerServer init(String name, ManagerDependencies environment) throws IOException {

@@ -15,7 +15,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.cds.CdsTrainingRun;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.state.InternalCommand.OfferRoutes;
-import io.wgfabric.jgroups.RaftReplicatedLog;
+import io.wgfabric.raft.RaftReplicatedLog;
 import io.wgfabric.scale.agents.SimulatedNodeCredentials;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;

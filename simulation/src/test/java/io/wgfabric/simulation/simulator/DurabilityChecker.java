@@ -1,10 +1,10 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.raft.PersistentRaftState;
-import io.wgfabric.jgroups.raft.RaftEntry;
-import io.wgfabric.jgroups.raft.RaftStepOutput;
-import io.wgfabric.jgroups.raft.SnapshotMeta;
-import io.wgfabric.jgroups.raft.VoterConfiguration;
+import io.wgfabric.raft.consensus.PersistentRaftState;
+import io.wgfabric.raft.consensus.RaftEntry;
+import io.wgfabric.raft.consensus.RaftStepOutput;
+import io.wgfabric.raft.consensus.SnapshotMeta;
+import io.wgfabric.raft.consensus.VoterConfiguration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.raft.RaftCore;
+import io.wgfabric.raft.consensus.RaftCore;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,11 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.raft.RaftEntry;
-import io.wgfabric.jgroups.raft.RaftStepOutput;
-import io.wgfabric.jgroups.raft.SnapshotMeta;
-import io.wgfabric.jgroups.raft.VoterConfiguration;
-import io.wgfabric.jgroups.wal.SnapshotStore;
-import io.wgfabric.jgroups.wal.WriteAheadLog;
+import io.wgfabric.raft.consensus.RaftEntry;
+import io.wgfabric.raft.consensus.RaftStepOutput;
+import io.wgfabric.raft.consensus.SnapshotMeta;
+import io.wgfabric.raft.consensus.VoterConfiguration;
+import io.wgfabric.raft.wal.SnapshotStore;
+import io.wgfabric.raft.wal.WriteAheadLog;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestFileUtils;
 import java.io.IOException;

@@ -36,7 +36,7 @@ class PowerFailureTest {
         "directory changes are never fsynced, channel.force(true);"
     })
     void powerFailureKillsMissingFsyncMutant(String name, String snippet, @TempDir Path directory) throws Exception {
-        String file = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/wal/LocalRaftFileSystem.java";
+        String file = "fabric-raft/src/main/java/io/wgfabric/raft/wal/LocalRaftFileSystem.java";
         String failure = new SourceCodeMutant(name, file, snippet, "", false, 0)
                 .run(Path.of("..").toAbsolutePath().normalize(), directory, PowerFailureChecker.class);
         System.getLogger(PowerFailureTest.class.getName()).log(System.Logger.Level.INFO, "{0}: {1}", name, failure);

@@ -2,9 +2,9 @@ package io.wgfabric.simulation.simulator;
 
 import static io.wgfabric.simulation.simulator.InvariantViolationException.check;
 
-import io.wgfabric.jgroups.raft.RaftCore;
-import io.wgfabric.jgroups.raft.RaftEntry;
-import io.wgfabric.jgroups.raft.VoterConfiguration;
+import io.wgfabric.raft.consensus.RaftCore;
+import io.wgfabric.raft.consensus.RaftEntry;
+import io.wgfabric.raft.consensus.VoterConfiguration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.raft.RaftSettings;
-import io.wgfabric.jgroups.stack.SnapshotPolicy;
+import io.wgfabric.raft.consensus.RaftSettings;
+import io.wgfabric.raft.node.SnapshotPolicy;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.SplittableRandom;

@@ -2,8 +2,8 @@ package io.wgfabric.simulation.simulator;
 
 import static io.wgfabric.simulation.simulator.InvariantViolationException.check;
 
-import io.wgfabric.jgroups.raft.RaftEntry;
-import io.wgfabric.jgroups.stack.PendingRaftQuery;
+import io.wgfabric.raft.consensus.RaftEntry;
+import io.wgfabric.raft.node.PendingRaftQuery;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;

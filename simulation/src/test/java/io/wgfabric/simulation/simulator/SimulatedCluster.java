@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.raft.RaftCore;
-import io.wgfabric.jgroups.raft.RaftEntry;
-import io.wgfabric.jgroups.raft.VoterConfiguration;
+import io.wgfabric.raft.consensus.RaftCore;
+import io.wgfabric.raft.consensus.RaftEntry;
+import io.wgfabric.raft.consensus.VoterConfiguration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

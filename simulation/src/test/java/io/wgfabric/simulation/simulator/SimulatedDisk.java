@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.wal.RaftFileSystem;
+import io.wgfabric.raft.wal.RaftFileSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;

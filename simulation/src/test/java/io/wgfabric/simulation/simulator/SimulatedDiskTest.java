@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.raft.RaftEntry;
-import io.wgfabric.jgroups.wal.RaftFileSystem;
-import io.wgfabric.jgroups.wal.WriteAheadLog;
+import io.wgfabric.raft.consensus.RaftEntry;
+import io.wgfabric.raft.wal.RaftFileSystem;
+import io.wgfabric.raft.wal.WriteAheadLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -9,8 +9,8 @@ import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.state.model.FabricState;
-import io.wgfabric.jgroups.raft.RaftCore;
-import io.wgfabric.jgroups.stack.RaftFrame;
+import io.wgfabric.raft.consensus.RaftCore;
+import io.wgfabric.raft.node.RaftFrame;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.stack.RaftFrame;
+import io.wgfabric.raft.node.RaftFrame;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

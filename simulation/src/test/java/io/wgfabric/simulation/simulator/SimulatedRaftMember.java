@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.raft.PersistentRaftState;
-import io.wgfabric.jgroups.raft.RaftStepOutput;
+import io.wgfabric.raft.consensus.PersistentRaftState;
+import io.wgfabric.raft.consensus.RaftStepOutput;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.raft.RaftCore;
-import io.wgfabric.jgroups.raft.RaftEvent;
-import io.wgfabric.jgroups.raft.VoterConfiguration;
-import io.wgfabric.jgroups.stack.PendingRaftQuery;
+import io.wgfabric.raft.consensus.RaftCore;
+import io.wgfabric.raft.consensus.RaftEvent;
+import io.wgfabric.raft.consensus.VoterConfiguration;
+import io.wgfabric.raft.node.PendingRaftQuery;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.simulator;
 
 import io.wgfabric.core.presence.ClusterClock;
-import io.wgfabric.jgroups.stack.LogApplier;
+import io.wgfabric.raft.node.LogApplier;
 import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;

@@ -13,9 +13,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Checks that the simulator detects each deliberately injected bug within a bounded number of seeds. */
 @Tag("integration")
 class SimulatorMutationTest {
-    private static final String RAFT = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/raft/";
-    private static final String WAL = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/wal/";
-    private static final String STACK = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/stack/";
+    private static final String RAFT = "fabric-raft/src/main/java/io/wgfabric/raft/consensus/";
+    private static final String WAL = "fabric-raft/src/main/java/io/wgfabric/raft/wal/";
+    private static final String STACK = "fabric-raft/src/main/java/io/wgfabric/raft/node/";
     private static final String CORE = "fabric-core/src/main/java/io/wgfabric/core/";
     private static final String API = "fabric-api/src/main/java/io/wgfabric/api/";
 

@@ -2,7 +2,7 @@ package io.wgfabric.simulation.simulator;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.core.state.FabricStateMachine;
-import io.wgfabric.jgroups.raft.RaftCore;
+import io.wgfabric.raft.consensus.RaftCore;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench.member;
 
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedStateMachine;
-import io.wgfabric.jgroups.RaftReplicatedLog;
+import io.wgfabric.raft.RaftReplicatedLog;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Locale;

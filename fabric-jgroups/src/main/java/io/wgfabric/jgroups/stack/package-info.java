@@ -1,5 +1,0 @@
-/** The runtime around the Raft core: threads, request forwarding to the leader, and the JGroups protocol stack. */
-@NullMarked
-package io.wgfabric.jgroups.stack;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.jgroups.net;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.jgroups;
-
-import org.jspecify.annotations.NullMarked;

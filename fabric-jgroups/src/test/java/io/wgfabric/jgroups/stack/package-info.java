@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.jgroups.stack;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.jgroups.wal;
-
-import org.jspecify.annotations.NullMarked;

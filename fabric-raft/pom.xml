@@ -1,0 +1,51 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.wgfabric</groupId>
+    <artifactId>wireguard-fabric</artifactId>
+    <version>0.2.0</version>
+  </parent>
+
+  <artifactId>fabric-raft</artifactId>
+  <name>WireGuard Fabric Replication</name>
+  <description>The replicated log on JGroups and jgroups-raft.</description>
+
+  <properties>
+    <module.name>io.wgfabric.raft</module.name>
+    <fabric.test.forks>4</fabric.test.forks>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.jgroups</groupId>
+      <artifactId>jgroups</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.jgroups</groupId>
+      <artifactId>jgroups-raft</artifactId>
+    </dependency>
+    <!-- Unused, but the module descriptor of jgroups-raft requires it although its POM marks it optional. -->
+    <dependency>
+      <groupId>io.mashona</groupId>
+      <artifactId>mashona-logwriting</artifactId>
+      <version>${mashona.version}</version>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-handler</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>

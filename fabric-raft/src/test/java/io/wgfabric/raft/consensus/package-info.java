@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.raft.consensus;
+
+import org.jspecify.annotations.NullMarked;

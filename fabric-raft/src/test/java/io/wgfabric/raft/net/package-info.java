@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.raft.net;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.raft.node;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.raft;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.raft.wal;
+
+import org.jspecify.annotations.NullMarked;
