@@ -16,6 +16,7 @@
   <properties>
     <module.name>io.wgfabric.raft</module.name>
     <fabric.test.forks>4</fabric.test.forks>
+    <fabric.test.fixtures>${project.basedir}/../fabric-core/src/testFixtures</fabric.test.fixtures>
   </properties>
 
   <dependencies>

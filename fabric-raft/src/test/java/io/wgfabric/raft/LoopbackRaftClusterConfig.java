@@ -14,8 +14,12 @@ public record LoopbackRaftClusterConfig(String cluster, List<InetSocketAddress> 
 
     /** Returns the unstarted log of a member that runs in this JVM. */
     public RaftReplicatedLog newLog(String id, Path directory) {
+        return builder(id, directory).build();
+    }
+
+    RaftReplicatedLog.Builder builder(String id, Path directory) {
         RaftReplicatedLog.Builder builder = builder(cluster, id, address(id), directory.resolve(id), addresses);
-        return (id.equals("a") ? builder.bootstrap() : builder).build();
+        return id.equals("a") ? builder.bootstrap() : builder;
     }
 
     public RaftMemberProcess startProcess(String id, Path directory) throws IOException {

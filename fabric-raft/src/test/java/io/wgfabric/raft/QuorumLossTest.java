@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
+import io.wgfabric.core.log.contract.CommandRecordingReplica;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.wgfabric.raft;
 
+import io.wgfabric.core.log.contract.CommandRecordingReplica;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -5,7 +5,6 @@ import static io.wgfabric.raft.RaftTestCluster.awaitUntil;
 import static io.wgfabric.raft.RaftTestCluster.failure;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.core.log.RaftLogMetricsListener;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.contract.CommandRecordingReplica;
 import io.wgfabric.raft.RaftTestCluster.TestMember;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the replicated log with real members and JGroups on the loopback address. */
+/** Tests the features of the built-in engine that {@link RaftReplicatedLogContractTest} does not cover. */
 @Tag("integration")
 class RaftReplicatedLogTest {
     private Path directory = Path.of("");
@@ -126,32 +126,6 @@ class RaftReplicatedLogTest {
     }
 
     @Test
-    void closingLeaderTransfersLeadership() throws Exception {
-        TestMember a = cluster.startVoters("a", "b", "c");
-        a.append("one");
-        cluster.stop("a");
-        TestMember b = cluster.node("b");
-        assertEquals("2", b.append("two"));
-        TestMember restarted = cluster.start("a");
-        restarted.barrier();
-        assertEquals(List.of("one", "two"), restarted.replica().commands());
-        assertEquals(Set.of("a", "b", "c"), restarted.log().status().voters());
-    }
-
-    @Test
-    void fullClusterRestartPreservesState() throws Exception {
-        cluster.startVoters("a", "b", "c").append("one");
-        List.of("a", "b", "c").forEach(cluster::stop);
-        TestMember b = cluster.start("b");
-        ReplicatedLogException noQuorum = failure(b.appendAsync("alone", Duration.ofSeconds(1)));
-        assertSame(ReplicatedLogException.Outcome.NOT_APPLIED, noQuorum.outcome(), noQuorum.toString());
-        TestMember c = cluster.start("c");
-        assertEquals("2", c.append("two"));
-        b.barrier();
-        assertEquals(List.of("one", "two"), b.replica().commands());
-    }
-
-    @Test
     void newMemberReceivesSnapshotWhenLogIsCompacted() throws Exception {
         TestMember a = cluster.bootstrap("a", builder -> builder.snapshotEvery(100, 1 << 20, 10));
         String large = "x".repeat(20_000);
@@ -197,28 +171,6 @@ class RaftReplicatedLogTest {
     }
 
     @Test
-    void forwardedAppendIsAppliedLocallyBeforeCompleting() throws Exception {
-        cluster.startVoters("a", "b", "c");
-        TestMember b = cluster.node("b");
-        assertFalse(b.isLeader());
-        for (int i = 1; i <= 20; i++) {
-            assertEquals(Integer.toString(i), b.append("forwarded " + i));
-            assertEquals(i, b.replica().size());
-        }
-    }
-
-    @Test
-    void barrierOnFollowerSeesAcknowledgedWrites() throws Exception {
-        TestMember a = cluster.startVoters("a", "b", "c");
-        for (int i = 1; i <= 20; i++) {
-            a.append("write " + i);
-            TestMember reader = cluster.node(i % 2 == 0 ? "b" : "c");
-            reader.barrier();
-            assertEquals(i, reader.replica().size());
-        }
-    }
-
-    @Test
     void removesVotersIncludingLeaderButNotLastVoter() throws Exception {
         TestMember a = cluster.startVoters("a", "b", "c");
         a.removeVoter("a");
@@ -236,32 +188,7 @@ class RaftReplicatedLogTest {
     }
 
     @Test
-    void requestsFailWithoutQuorum() throws Exception {
-        TestMember a = cluster.startVoters("a", "b");
-        a.append("one");
-        cluster.stop("b");
-        ReplicatedLogException rejection = failure(a.appendAsync("two", Duration.ofSeconds(2)));
-        assertTrue(String.valueOf(rejection.getMessage()).contains("timeout"), rejection.toString());
-        ReplicatedLogException readFailure = failure(a.log().barrier(Duration.ofSeconds(1)));
-        assertSame(ReplicatedLogException.Outcome.NOT_APPLIED, readFailure.outcome());
-        assertEquals(1, a.replica().size());
-    }
-
-    @Test
-    void replicaExceptionHaltsMember() throws Exception {
-        TestMember a = cluster.bootstrap("a");
-        a.append("one");
-        a.replica().failWith(new IllegalStateException("no such command"));
-        ReplicatedLogException applyFailure = failure(a.appendAsync("two", TIMEOUT));
-        assertSame(ReplicatedLogException.Outcome.UNKNOWN, applyFailure.outcome());
-        awaitUntil(() -> a.replica().haltCause() != null);
-        assertSame(RaftMemberStatus.Role.HALTED, a.log().status().role());
-        ReplicatedLogException laterFailure = failure(a.appendAsync("three", TIMEOUT));
-        assertSame(ReplicatedLogException.Outcome.NOT_APPLIED, laterFailure.outcome());
-    }
-
-    @Test
-    void rejectsAppendsBeyondLimits() throws Exception {
+    void rejectsAppendsBeyondPendingLimit() throws Exception {
         TestMember a = cluster.start("a", builder -> builder.maxPending(5)); // not bootstrapped, so no leader
         AtomicInteger rejected = new AtomicInteger();
         for (int i = 0; i < 8; i++) {
@@ -274,20 +201,6 @@ class RaftReplicatedLogTest {
         }
         assertEquals(3, rejected.get());
         awaitUntil(() -> rejected.get() == 8);
-        ReplicatedLogException tooLarge = failure(a.log().append(new byte[(1 << 20) + 1], TIMEOUT));
-        assertTrue(tooLarge.toString().contains("at most"));
-    }
-
-    @Test
-    void broadcastReachesAllMembersExceptSender() throws Exception {
-        TestMember a = cluster.startVoters("a", "b", "c");
-        List<String> events = new CopyOnWriteArrayList<>();
-        for (String id : List.of("a", "b", "c")) {
-            cluster.node(id).log().onBroadcast((from, bytes) -> events.add(from + ">" + id + ":" + bytes.length));
-        }
-        a.log().broadcast(new byte[200_000]);
-        awaitUntil(() -> events.size() == 2);
-        assertEquals(Set.of("a>b:200000", "a>c:200000"), Set.copyOf(events));
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.contract.CommandRecordingReplica;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

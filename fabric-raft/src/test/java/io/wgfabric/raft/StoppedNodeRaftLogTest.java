@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.contract.CommandRecordingReplica;
 import io.wgfabric.raft.RaftTestCluster.TestMember;
 import io.wgfabric.raft.consensus.PersistentRaftState;
 import io.wgfabric.raft.consensus.RaftEntry;

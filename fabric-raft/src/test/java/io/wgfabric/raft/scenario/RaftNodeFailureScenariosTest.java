@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
-import io.wgfabric.raft.CommandRecordingReplica;
+import io.wgfabric.core.log.contract.CommandRecordingReplica;
 import io.wgfabric.raft.LoopbackRaftClusterConfig;
 import io.wgfabric.raft.RaftMemberProcess;
 import io.wgfabric.raft.RaftReplicatedLog;

@@ -1,4 +1,4 @@
-package io.wgfabric.raft;
+package io.wgfabric.core.log.contract;
 
 import io.wgfabric.core.log.ReplicatedStateMachine;
 import java.io.ByteArrayInputStream;
@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,7 @@ public final class CommandRecordingReplica implements ReplicatedStateMachine {
     private @Nullable Throwable haltCause;
     private int restoreCount;
     private volatile @Nullable RuntimeException failure;
+    private volatile BinaryOperator<String> validator = (proposer, command) -> command;
 
     @Override
     public synchronized byte[] apply(long index, byte[] command) {
@@ -28,6 +30,13 @@ public final class CommandRecordingReplica implements ReplicatedStateMachine {
         }
         commands.add(new String(command, StandardCharsets.UTF_8));
         return Integer.toString(commands.size()).getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public byte[] onProposal(String member, byte[] command) {
+        return validator
+                .apply(member, new String(command, StandardCharsets.UTF_8))
+                .getBytes(StandardCharsets.UTF_8);
     }
 
     @Override
@@ -78,6 +87,11 @@ public final class CommandRecordingReplica implements ReplicatedStateMachine {
 
     public synchronized @Nullable Throwable haltCause() {
         return haltCause;
+    }
+
+    /** Sets the function that maps the proposer and text of a forwarded command to the text that is appended. */
+    public void validateWith(BinaryOperator<String> newValidator) {
+        validator = newValidator;
     }
 
     /** Makes every subsequent command throw this exception. */
