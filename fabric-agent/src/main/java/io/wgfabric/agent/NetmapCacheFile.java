@@ -71,7 +71,7 @@ public final class NetmapCacheFile {
     }
 
     /** Writes a netmap to disk. Unlike {@link #save}, it does not update the version file that prevents rollbacks. */
-    synchronized void write(SignedNetmap netmap) throws IOException {
+    public synchronized void write(SignedNetmap netmap) throws IOException {
         directory.writeBytes(NodeDataFileName.NETMAP, serialize(netmap));
         markValidPrefix(netmap);
     }

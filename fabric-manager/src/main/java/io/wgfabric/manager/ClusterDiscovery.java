@@ -32,6 +32,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -64,9 +65,16 @@ final class ClusterDiscovery {
      *
      * @param api {@code HOST:PORT} of the requester
      * @param replaces the manager whose data directory the requester has lost, as named by an earlier response
+     * @param engine the name of the requester's replication engine, or null for the built-in one
+     * @param replicating true if the requester's log is already running under its address, otherwise null
      */
     private record DiscoveryRequest(
-            String nonce, String name, String api, @Nullable NodeId replaces) {}
+            String nonce,
+            String name,
+            String api,
+            @Nullable NodeId replaces,
+            @Nullable String engine,
+            @Nullable Boolean replicating) {}
 
     /**
      * A manager's reply to another manager that is looking for a cluster to join. Exactly one component is set.
@@ -86,22 +94,25 @@ final class ClusterDiscovery {
     }
 
     private final SecretCipher sealer;
+    private final @Nullable String engine;
 
-    ClusterDiscovery(String secret) {
+    ClusterDiscovery(String secret, @Nullable String engine) {
+        this.engine = engine;
         sealer = new SecretCipher(
                         Bytes.sha256(secret.getBytes(StandardCharsets.UTF_8)).toArray())
                 .derive("discovery");
     }
 
     /** Asks another manager whether it belongs to a cluster. Blocks for at most a few seconds. */
-    DiscoveryResponse query(HostPort member, String name, HostPort self) throws IOException {
-        DiscoveryResponse response = query(member, newRequest(name, self, null));
+    DiscoveryResponse query(HostPort member, String name, HostPort self, boolean replicating) throws IOException {
+        DiscoveryResponse response = query(member, newRequest(name, self, null, replicating));
         NodeId predecessor = response.predecessor();
-        return predecessor == null ? response : query(member, newRequest(name, self, predecessor));
+        return predecessor == null ? response : query(member, newRequest(name, self, predecessor, replicating));
     }
 
-    private static DiscoveryRequest newRequest(String name, HostPort self, @Nullable NodeId replaces) {
-        return new DiscoveryRequest(UUID.randomUUID().toString(), name, self.toString(), replaces);
+    private DiscoveryRequest newRequest(String name, HostPort self, @Nullable NodeId replaces, boolean replicating) {
+        return new DiscoveryRequest(
+                UUID.randomUUID().toString(), name, self.toString(), replaces, engine, replicating ? true : null);
     }
 
     private DiscoveryResponse query(HostPort member, DiscoveryRequest request) throws IOException {
@@ -170,9 +181,10 @@ final class ClusterDiscovery {
         try {
             request = unseal(REQUEST_PURPOSE, body, DiscoveryRequest.class);
         } catch (CryptoException | JacksonException e) {
-            String detail = "shared secret mismatch; configure the same secret on all managers";
-            ProblemDetails problem = ProblemDetails.of(403, CommandRejection.Reason.NOT_ALLOWED, detail);
-            return CompletableFuture.completedFuture(problem.toResponse());
+            return reject("shared secret mismatch; configure the same secret on all managers");
+        }
+        if (!Objects.equals(engine, request.engine())) {
+            return reject("replication engine mismatch; configure the same engine on all managers");
         }
         return responder
                 .apply(request)
@@ -181,17 +193,28 @@ final class ClusterDiscovery {
                 .exceptionally(failure -> ProblemDetails.of(failure).toResponse());
     }
 
+    private static CompletionStage<RestResponse> reject(String detail) {
+        return CompletableFuture.completedFuture(ProblemDetails.of(403, CommandRejection.Reason.NOT_ALLOWED, detail)
+                .toResponse());
+    }
+
     private static CompletionStage<DiscoveryResponse> admit(
             DiscoveryRequest request, FabricStateView view, RestApiDependencies context) {
         Node existing = view.managers().stream()
-                .filter(node -> node.name().text().equals(request.name())
-                        || (node.services() != null && node.services().api().equals(request.api())))
+                .filter(node -> node.name().text().equals(request.name()) || hasAddress(node, request.api()))
                 .findFirst()
                 .orElse(null);
         if (existing == null) {
             return issueToken(request, context);
         }
-        if (context.fabric().log().status().connected().contains(existing.id().text())) {
+        // A requester that was interrupted while joining is itself the member that is connected under that address.
+        boolean isRequester = request.replicating() != null && hasAddress(existing, request.api());
+        if (!isRequester
+                && context.fabric()
+                        .log()
+                        .status()
+                        .connected()
+                        .contains(existing.id().text())) {
             String message =
                     "manager " + existing.name() + " is already running with this name or address; choose another";
             throw new CommandRejectedException(new CommandRejection(CommandRejection.Reason.NAME_TAKEN, message));
@@ -205,6 +228,10 @@ final class ClusterDiscovery {
                 .submit(ACTOR, new RequestId("succeeded:" + existing.id()), removal)
                 .thenApply(CommandOutcome::orThrow)
                 .thenCompose(removed -> issueToken(request, context));
+    }
+
+    private static boolean hasAddress(Node manager, String api) {
+        return manager.services() != null && manager.services().api().equals(api);
     }
 
     private static CompletionStage<DiscoveryResponse> issueToken(

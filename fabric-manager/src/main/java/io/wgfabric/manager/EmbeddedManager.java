@@ -9,12 +9,15 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
+import io.wgfabric.core.log.ReplicationEngine;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.RestApiDependencies;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
+import io.wgfabric.manager.server.FixedMembershipLauncher;
+import io.wgfabric.manager.server.FixedMembershipLauncher.Invitation;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
 import io.wgfabric.manager.server.ManagerDependencies;
 import io.wgfabric.manager.server.ManagerHttpServer;
@@ -36,6 +39,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import javax.net.ssl.X509ExtendedKeyManager;
@@ -78,6 +82,11 @@ public final class EmbeddedManager implements AutoCloseable {
      */
     public record Status(Phase phase, String detail) {}
 
+    /** Makes one attempt to start the manager on its replication engine. */
+    private interface Launcher {
+        ManagerServer start(Path dataDirectory, ManagerDependencies environment) throws IOException;
+    }
+
     private final Path dataDirectory;
     private final ServerSettings settings;
     private final HostPort self;
@@ -85,6 +94,7 @@ public final class EmbeddedManager implements AutoCloseable {
     private final List<Prefix> pools;
     private final @Nullable Authorizer authorizer;
     private final ClusterDiscovery discovery;
+    private final Launcher launcher;
     private final ManagerTlsConfig tls;
     private final Thread thread = new Thread(this::run, "fabric-manager");
     private final CompletableFuture<EmbeddedFabric> ready = new CompletableFuture<>();
@@ -105,7 +115,12 @@ public final class EmbeddedManager implements AutoCloseable {
         pools = builder.pools;
         authorizer = builder.authorizer;
         settings = builder.settings(self);
-        discovery = new ClusterDiscovery(builder.secret);
+        ReplicationEngine engine = builder.engine;
+        discovery = new ClusterDiscovery(builder.secret, engine == null ? null : engine.name());
+        launcher = engine == null
+                ? this::startBuiltIn
+                : new FixedMembershipLauncher(engine, members, builder.secret, pools, settings, new MemberDiscovery())
+                        ::start;
         tls = new ManagerTlsConfig(self.host(), builder.certificate);
     }
 
@@ -227,7 +242,7 @@ public final class EmbeddedManager implements AutoCloseable {
         long backoffMillis = INITIAL_BACKOFF.toMillis();
         while (!closed) {
             try {
-                return open(environment);
+                return launcher.start(dataDirectory, environment);
             } catch (IOException | RuntimeException e) {
                 if (!closed) {
                     updateStatus(Phase.STARTING, Objects.toString(e.getMessage(), e.toString()));
@@ -239,47 +254,62 @@ public final class EmbeddedManager implements AutoCloseable {
         throw new InterruptedException();
     }
 
-    private ManagerServer open(ManagerDependencies environment) throws IOException {
-        List<HostPort> otherMembers =
-                members.stream().filter(member -> !member.equals(self)).toList();
-        if (ManagerServer.exists(dataDirectory)) {
-            return ManagerServer.run(dataDirectory, settings, otherMembers, environment);
+    private ManagerServer startBuiltIn(Path directory, ManagerDependencies environment) throws IOException {
+        if (ManagerServer.exists(directory)) {
+            return ManagerServer.run(directory, settings, otherMembers(), environment);
         }
-        ManagerServer.clear(dataDirectory);
-        setUninitialized(true);
-        List<String> problems = new ArrayList<>();
-        for (HostPort otherMember : otherMembers) {
-            ClusterDiscovery.DiscoveryResponse response;
-            try {
-                response = discovery.query(otherMember, settings.name(), self);
-            } catch (IOException e) {
-                problems.add(String.valueOf(e.getMessage()));
-                continue;
-            }
-            if (response.token() != null) {
-                setUninitialized(false);
-                return ManagerServer.join(dataDirectory, settings, response.token(), List.of(otherMember), environment);
-            }
-            if (!memberAddresses().equals(response.members())) {
-                problems.add(otherMember + " has a different member list: configure the same list on all members");
-            }
+        ManagerServer.clear(directory);
+        MemberDiscovery others = new MemberDiscovery();
+        others.setUninitialized(true);
+        Invitation invitation = others.find(false).orElse(null);
+        if (invitation == null && !self.equals(members.get(0))) {
+            throw new IOException("waiting for " + members.get(0) + " to bootstrap the cluster");
         }
-        if (problems.isEmpty() && self.equals(members.get(0))) {
-            setUninitialized(false);
-            return ManagerServer.init(dataDirectory, settings, pools, environment);
-        }
-        throw new IOException(
-                problems.isEmpty()
-                        ? "waiting for " + members.get(0) + " to bootstrap the cluster"
-                        : "cannot join or create a cluster: " + String.join("; ", problems));
+        others.setUninitialized(false);
+        return invitation == null
+                ? ManagerServer.init(directory, settings, pools, environment)
+                : ManagerServer.join(
+                        directory, settings, invitation.token(), List.of(invitation.manager()), environment);
     }
 
-    private void setUninitialized(boolean value) {
-        uninitialized = value;
-        if (value) {
-            tls.usePlaceholder();
-        } else {
-            tls.setCertificate(null);
+    private List<HostPort> otherMembers() {
+        return members.stream().filter(member -> !member.equals(self)).toList();
+    }
+
+    /** Queries the other members, and controls what this one replies to them. */
+    private final class MemberDiscovery implements FixedMembershipLauncher.Discovery {
+        @Override
+        public Optional<Invitation> find(boolean replicating) throws IOException {
+            List<String> problems = new ArrayList<>();
+            for (HostPort otherMember : otherMembers()) {
+                ClusterDiscovery.DiscoveryResponse response;
+                try {
+                    response = discovery.query(otherMember, settings.name(), self, replicating);
+                } catch (IOException e) {
+                    problems.add(String.valueOf(e.getMessage()));
+                    continue;
+                }
+                if (response.token() != null) {
+                    return Optional.of(new Invitation(otherMember, response.token()));
+                }
+                if (!memberAddresses().equals(response.members())) {
+                    problems.add(otherMember + " has a different member list: configure the same list on all members");
+                }
+            }
+            if (!problems.isEmpty()) {
+                throw new IOException("cannot join or create a cluster: " + String.join("; ", problems));
+            }
+            return Optional.empty();
+        }
+
+        @Override
+        public void setUninitialized(boolean value) {
+            uninitialized = value;
+            if (value) {
+                tls.usePlaceholder();
+            } else {
+                tls.setCertificate(null);
+            }
         }
     }
 
@@ -337,6 +367,7 @@ public final class EmbeddedManager implements AutoCloseable {
         private @Nullable InetSocketAddress bind;
         private int replicationPort = ServerSettings.DEFAULT_REPLICATION_PORT;
         private boolean tunnel;
+        private @Nullable ReplicationEngine engine;
         private @Nullable Authorizer authorizer;
         private @Nullable X509ExtendedKeyManager certificate;
 
@@ -391,6 +422,19 @@ public final class EmbeddedManager implements AutoCloseable {
         /** Sets the TCP port for replication between members. Defaults to 7800. */
         public Builder replicationPort(int port) {
             replicationPort = port;
+            return this;
+        }
+
+        /**
+         * Replicates with the given engine, such as {@code JGroupsEngine.tcp()}, instead of the built-in one. Use the
+         * same engine and replication port on all members. A data directory cannot change engines.
+         *
+         * <p>The member list is then fixed for the life of the cluster. Creating a join token for a manager, and
+         * removing or quarantining a manager, are rejected; quorum recovery refuses the data directory. A member that
+         * has lost its disk rejoins under its address as soon as the others have a quorum without it.
+         */
+        public Builder engine(ReplicationEngine replicationEngine) {
+            engine = replicationEngine;
             return this;
         }
 

@@ -56,6 +56,11 @@ public interface ReplicatedLog extends AutoCloseable {
     /** Removes a Raft voter, if present. A leader that removes itself transfers leadership first. */
     CompletionStage<Void> removeVoter(String memberId, Duration timeout);
 
+    /** Returns whether the voters are a fixed list, so that managers can be neither added nor removed. */
+    default boolean hasFixedMembers() {
+        return false;
+    }
+
     /**
      * Sends a datagram to all other connected members. The size limit is {@value #MAX_DATAGRAM_BYTES} bytes. Delivery
      * is unordered and best effort. Datagrams carry heartbeat gossip and clock readings, so the cluster time stops if a

@@ -11,7 +11,9 @@ import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.core.codec.StateCodec;
@@ -23,6 +25,7 @@ import io.wgfabric.core.presence.MonotonicClock;
 import io.wgfabric.core.state.CommandRegistry;
 import io.wgfabric.core.state.FabricStateMachine;
 import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.state.InternalCommand.CreateToken;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.core.state.model.IdempotencyTable;
@@ -59,6 +62,10 @@ import org.jspecify.annotations.Nullable;
 public final class FabricStateReplica implements Fabric {
     /** The timeout for commands and linearizable reads. A command that times out may still take effect. */
     public static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    static final String FIXED_MEMBERS = "cannot add, remove or quarantine a manager: this cluster's replication engine"
+            + " has a fixed member list. To replace a manager, restart it at the same address with an empty data"
+            + " directory";
 
     private static final Logger LOGGER = System.getLogger(FabricStateReplica.class.getName());
 
@@ -206,12 +213,13 @@ public final class FabricStateReplica implements Fabric {
                             failure);
                     throw notApplied("application authorizer failed or timed out", failure);
                 })
-                .thenCompose(allowed -> allowed ? propose(actor, request, command, appendExecutor) : denied());
+                .thenCompose(allowed -> allowed
+                        ? propose(actor, request, command, appendExecutor)
+                        : denied("permission denied by the host application's authorization check"));
     }
 
-    private CompletionStage<CommandOutcome> denied() {
-        CommandRejection rejection = new CommandRejection(
-                Reason.NOT_ALLOWED, "permission denied by the host application's authorization check");
+    private CompletionStage<CommandOutcome> denied(String message) {
+        CommandRejection rejection = new CommandRejection(Reason.NOT_ALLOWED, message);
         return CompletableFuture.completedFuture(new CommandOutcome.Rejected(state.revision(), rejection));
     }
 
@@ -238,13 +246,28 @@ public final class FabricStateReplica implements Fabric {
         try {
             bytes = encode(actor, request, command);
             // Dry-run the command: one that throws would halt every replica once committed.
-            var unused = OfflineStateLoader.applyCommand(state, bytes);
+            FabricState before = state;
+            FabricState after = OfflineStateLoader.applyCommand(before, bytes).state();
+            // The system actor is exempt: it admits the listed members and replaces one that has lost its disk.
+            if (log.hasFixedMembers() && actor.kind() != Actor.Kind.SYSTEM && changesManagers(command, before, after)) {
+                return denied(FIXED_MEMBERS);
+            }
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(notApplied("cannot evaluate the command: " + e.getMessage(), e));
         }
         return CompletableFuture.completedFuture(bytes)
                 .thenComposeAsync(entry -> log.append(entry, TIMEOUT), appendExecutor)
                 .thenApply(StateCodec::decodeOutcome);
+    }
+
+    /** Returns whether a command creates a join token for a manager, or removes or quarantines a manager. */
+    private static boolean changesManagers(Command command, FabricState before, FabricState after) {
+        return (command instanceof CreateToken create && create.role() == NodeRole.MGMT)
+                || activeManagers(after) < activeManagers(before);
+    }
+
+    private static long activeManagers(FabricState state) {
+        return state.managers().stream().filter(Node::isActive).count();
     }
 
     private byte[] encode(Actor actor, RequestId request, Command command) {

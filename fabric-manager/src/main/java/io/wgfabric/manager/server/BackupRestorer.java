@@ -141,7 +141,8 @@ public final class BackupRestorer {
             Actor actor = Actor.system(user);
             BootstrapCommandSubmitter.submit(
                     fabric, actor, "recover:" + epoch, new RecoverCluster(epoch, self, reason));
-            ManagerLauncher.joinInitial(manager, fabric, actor, directory, settings, advertised);
+            ManagerLauncher.storeInitial(manager, directory, settings, advertised);
+            ManagerLauncher.registerInitial(keyring, fabric, actor, directory, advertised);
             Revision revision = fabric.view().revision();
             directory.saveSettings(settings);
             ManagerLauncher.cleanUp(directory, fabric, false);

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Submits commands on a newly started manager that is the cluster's only voter. */
+/** Submits commands on the first manager of a new or restored cluster. */
 final class BootstrapCommandSubmitter {
     /** The time allowed for the manager to elect itself and commit a command. */
     private static final long TIMEOUT_SECONDS = 15;

@@ -3,14 +3,9 @@ package io.wgfabric.manager.server;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.manager.ClusterKeyring;
-import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.replica.FabricStateReplica;
-import io.wgfabric.core.state.InternalCommand.JoinNode;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.security.KeyPair;
@@ -34,25 +29,11 @@ record BootstrapManagerIdentity(ClusterKeyring keyring, NodeId self, KeyPair tls
         return new ManagerCredentials(tlsKeyPair.getPrivate(), certificate, keyring.trustBundle());
     }
 
-    /** Registers this manager as a cluster node. Returns the first netmap that includes the node. */
-    Netmap register(
-            FabricStateReplica fabric,
-            Actor actor,
-            NodePublicKeys keys,
-            ServerSettings settings,
-            AdvertisedAddresses advertised) {
-        NodeName name = new NodeName(settings.name());
-        JoinNode join =
-                new JoinNode(null, self, NodeRole.MGMT, name, keys, advertised.endpoints(), advertised.services());
-        BootstrapCommandSubmitter.submit(fabric, actor, "first-manager:" + self, join);
-        return Netmap.of(fabric.view()).orElseThrow();
-    }
-
-    IdentityStore.Identity identity(Netmap netmap, ServerSettings settings, AdvertisedAddresses advertised) {
+    IdentityStore.Identity identity(ServerSettings settings, AdvertisedAddresses advertised) {
         return new IdentityStore.Identity(
                 keyring.cluster(),
                 self,
-                netmap.member(self).orElseThrow().name(),
+                new NodeName(settings.name()),
                 NodeRole.MGMT,
                 List.of(advertised.services().api()),
                 settings.tunnel() ? settings.interfaceName() : null,

@@ -10,7 +10,6 @@ import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.replica.FabricStateReplica;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.state.InternalCommand.RaiseLevel;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -29,24 +28,20 @@ import java.util.List;
 final class ClusterBootstrap {
     private static final Actor ACTOR = Actor.system("init");
 
-    private final byte[] sealingKey;
     private final OperatorCredential admin;
     private final BootstrapCluster bootstrap;
     private final BootstrapManagerIdentity manager;
 
-    private ClusterBootstrap(
-            byte[] sealingKey, OperatorCredential admin, BootstrapCluster bootstrap, BootstrapManagerIdentity manager) {
-        this.sealingKey = sealingKey;
+    private ClusterBootstrap(OperatorCredential admin, BootstrapCluster bootstrap, BootstrapManagerIdentity manager) {
         this.admin = admin;
         this.bootstrap = bootstrap;
         this.manager = manager;
     }
 
-    static ClusterBootstrap prepare(List<Prefix> pools, ManagerDependencies environment) {
+    static ClusterBootstrap prepare(List<Prefix> pools, byte[] sealingKey, ManagerDependencies environment) {
         InstantSource clock = environment.clock();
         SecureRandom random = new SecureRandom();
         ClusterId cluster = ClusterId.of(random.nextLong());
-        byte[] sealingKey = SecretCipher.generateKey();
         SecretCipher sealer = new SecretCipher(sealingKey);
         OperatorCredential admin = OperatorCredential.generate();
         Operator operator = new Operator(admin.id(), "admin", Operator.AccessLevel.ADMIN, admin.hash());
@@ -54,7 +49,7 @@ final class ClusterBootstrap {
         try (FabricStateReplica scratch = FabricStateReplica.open(new InMemoryReplicatedLog(), clock)) {
             BootstrapCommandSubmitter.submit(scratch, ACTOR, "init:bootstrap", bootstrap);
             ClusterKeyring keyring = ClusterKeyring.open(scratch.view(), sealer, environment.certificateLifetime());
-            return new ClusterBootstrap(sealingKey, admin, bootstrap, BootstrapManagerIdentity.prepare(keyring, clock));
+            return new ClusterBootstrap(admin, bootstrap, BootstrapManagerIdentity.prepare(keyring, clock));
         }
     }
 
@@ -64,10 +59,6 @@ final class ClusterBootstrap {
 
     NodeId self() {
         return manager.self();
-    }
-
-    byte[] sealingKey() {
-        return sealingKey.clone();
     }
 
     ManagerCredentials credentials() {
@@ -82,10 +73,22 @@ final class ClusterBootstrap {
     void commit(
             FabricStateReplica fabric, DataDirectory directory, ServerSettings settings, AdvertisedAddresses advertised)
             throws IOException {
+        createCluster(fabric);
+        ManagerLauncher.storeInitial(manager, directory, settings, advertised);
+        addFirstManager(manager.keyring(), fabric, directory, advertised);
+    }
+
+    void createCluster(FabricStateReplica fabric) {
         BootstrapCommandSubmitter.submit(fabric, ACTOR, "init:bootstrap", bootstrap);
-        ManagerLauncher.joinInitial(manager, fabric, ACTOR, directory, settings, advertised);
+    }
+
+    /** Registers the manager whose identity is in the directory, and raises the feature level to its own. Idempotent. */
+    static void addFirstManager(
+            ClusterKeyring keyring, FabricStateReplica fabric, DataDirectory directory, AdvertisedAddresses advertised)
+            throws IOException {
+        ManagerLauncher.registerInitial(keyring, fabric, ACTOR, directory, advertised);
         int level = advertised.services().maxFeatureLevel();
-        if (level > FeatureLevels.INITIAL) {
+        if (level > fabric.view().cluster().orElseThrow().level()) {
             BootstrapCommandSubmitter.submit(fabric, ACTOR, "init:level", new RaiseLevel(level));
         }
     }

@@ -9,7 +9,6 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
@@ -19,6 +18,7 @@ import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.replica.FabricStateReplica;
+import io.wgfabric.core.state.InternalCommand.JoinNode;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -52,10 +52,11 @@ final class ManagerLauncher {
         FabricStateReplica fabric = null;
         FailedInitCleanupHook cleanupHook = FailedInitCleanupHook.register(directory);
         try {
-            ClusterBootstrap bootstrap = ClusterBootstrap.prepare(pools, environment);
+            byte[] sealingKey = SecretCipher.generateKey();
+            ClusterBootstrap bootstrap = ClusterBootstrap.prepare(pools, sealingKey, environment);
             ManagerCredentials credentials = bootstrap.credentials();
             Path keyPath = directory.sealingKey(settings);
-            SealingKeyFile keyFile = SealingKeyFile.create(keyPath, bootstrap.sealingKey(), environment.passphrase());
+            SealingKeyFile keyFile = SealingKeyFile.create(keyPath, sealingKey, environment.passphrase());
             directory.markKeyFileCreated(keyPath);
             directory.saveEpoch(new DataDirectory.EpochState(1, true, null));
             AdvertisedAddresses advertised =
@@ -86,28 +87,8 @@ final class ManagerLauncher {
         AdvertisedAddresses baseAddresses = preflight(settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
         SealingKeyFile keyFile;
-        AdvertisedAddresses advertised;
         try {
-            Path keyPath = directory.sealingKey(settings);
-            keyFile = SealingKeyFile.openForJoin(keyPath, environment.passphrase());
-            directory.markKeyFileCreated(keyPath);
-            advertised = baseAddresses.withKey(keyFile.managerKey().publicKey());
-            LocalNodeStore node = new LocalNodeStore(directory.identityStore());
-            JoinResponse response =
-                    JoinClient.join(node, joinOptions(settings, token, managers, advertised), environment.progress());
-            Bytes sealingKey = response.sealingKey();
-            if (sealingKey == null) {
-                String message = "the join response contains no sealing key, which a"
-                        + " manager needs to decrypt the cluster secrets";
-                throw new ControlPlaneException(403, "untrusted", message);
-            }
-            keyFile.replace(sealingKey.toArray());
-            Netmap netmap = InProcessAgentLauncher.loadNetmap(directory, environment.clock());
-            directory.saveEpoch(new DataDirectory.EpochState(netmap.epoch(), false, null));
-            // Persist all manager addresses now, because a recovery may exclude this manager before it learns them from
-            // the log.
-            directory.saveManagers(new DataDirectory.ManagerAddresses(response.replication(), netmap.managerApis()));
-            directory.saveSettings(settings);
+            keyFile = enroll(directory, settings, token, managers, baseAddresses, environment);
         } catch (ControlPlaneException e) {
             // Without a response, the cluster may have admitted this node, so keep the directory for a retry.
             boolean discard = e.hadNoEffect() && !directory.identityStore().hasJoined();
@@ -118,30 +99,84 @@ final class ManagerLauncher {
             cleanUp(directory, null, !directory.identityStore().hasJoined());
             throw e;
         }
-        return resume(directory, settings, advertised, environment, keyFile, true);
+        return resume(directory, settings, baseAddresses, environment, keyFile, true);
     }
 
-    /**
-     * Registers a cluster's first manager as a node. The cluster may be new or restored. Also stores the manager's keys
-     * and identity.
-     */
-    static void joinInitial(
+    /** Joins the cluster with a token, and stores the manager's identity, keys and settings. */
+    static SealingKeyFile enroll(
+            DataDirectory directory,
+            ServerSettings settings,
+            String token,
+            List<HostPort> managers,
+            AdvertisedAddresses baseAddresses,
+            ManagerDependencies environment)
+            throws IOException {
+        Path keyPath = directory.sealingKey(settings);
+        SealingKeyFile keyFile = SealingKeyFile.openForJoin(keyPath, environment.passphrase());
+        directory.markKeyFileCreated(keyPath);
+        AdvertisedAddresses advertised =
+                baseAddresses.withKey(keyFile.managerKey().publicKey());
+        LocalNodeStore node = new LocalNodeStore(directory.identityStore());
+        JoinResponse response =
+                JoinClient.join(node, joinOptions(settings, token, managers, advertised), environment.progress());
+        Bytes sealingKey = response.sealingKey();
+        if (sealingKey == null) {
+            String message = "the join response contains no sealing key, which a"
+                    + " manager needs to decrypt the cluster secrets";
+            throw new ControlPlaneException(403, "untrusted", message);
+        }
+        keyFile.replace(sealingKey.toArray());
+        Netmap netmap = InProcessAgentLauncher.loadNetmap(directory, environment.clock());
+        directory.saveEpoch(
+                new DataDirectory.EpochState(netmap.epoch(), directory.epoch().begun(), null));
+        // Persist all manager addresses now, because a recovery may exclude this manager before it learns them from
+        // the log.
+        directory.saveManagers(new DataDirectory.ManagerAddresses(response.replication(), netmap.managerApis()));
+        directory.saveSettings(settings);
+        return keyFile;
+    }
+
+    /** Stores the keys and identity of a cluster's first manager. The cluster may be new or restored. */
+    static void storeInitial(
             BootstrapManagerIdentity manager,
-            FabricStateReplica fabric,
-            Actor actor,
             DataDirectory directory,
             ServerSettings settings,
             AdvertisedAddresses advertised)
             throws IOException {
         LocalNodeStore node = new LocalNodeStore(directory.identityStore());
-        NodePublicKeys keys = node.createKeys();
-        Netmap netmap = manager.register(fabric, actor, keys, settings, advertised);
+        node.createKeys();
         node.completeJoin(
-                manager.identity(netmap, settings, advertised),
+                manager.identity(settings, advertised),
                 manager.tlsKeyPair().getPrivate(),
                 Certificates.encode(manager.certificate()),
                 manager.keyring().trustBundle(),
-                SignedNetmap.of(manager.keyring().signer().sign(netmap)));
+                null);
+    }
+
+    /** Registers the manager that {@link #storeInitial} stored as a node, and stores its first netmap. Idempotent. */
+    static void registerInitial(
+            ClusterKeyring keyring,
+            FabricStateReplica fabric,
+            Actor actor,
+            DataDirectory directory,
+            AdvertisedAddresses advertised)
+            throws IOException {
+        LocalNodeStore node = new LocalNodeStore(directory.identityStore());
+        NodeId self = node.identity().node();
+        if (fabric.view().node(self).isEmpty()) {
+            JoinNode join = new JoinNode(
+                    null,
+                    self,
+                    NodeRole.MGMT,
+                    node.identity().name(),
+                    node.publicKeys(),
+                    advertised.endpoints(),
+                    advertised.services());
+            BootstrapCommandSubmitter.submit(fabric, actor, "first-manager:" + self, join);
+        }
+        node.netmapFile()
+                .write(SignedNetmap.of(
+                        keyring.signer().sign(Netmap.of(fabric.view()).orElseThrow())));
     }
 
     private static JoinClient.JoinOptions joinOptions(
@@ -167,17 +202,9 @@ final class ManagerLauncher {
         SealingKeyFile keyFile;
         AdvertisedAddresses baseAddresses;
         try {
-            ServerSettings stored = directory.settings();
-            if (!settings.name().equals(stored.name())
-                    || !settings.interfaceName().equals(stored.interfaceName())) {
-                throw new IOException("cannot change the name or interface of a manager after it has joined (name "
-                        + stored.name() + ", interface " + stored.interfaceName() + ")");
-            }
-            requireNoClone(directory, stored, environment);
+            requireRestartable(directory, settings, environment);
             keyFile = SealingKeyFile.open(directory.sealingKey(settings), environment.passphrase());
-            if (!settings.equals(stored)) {
-                directory.saveSettings(settings);
-            }
+            directory.updateSettings(settings);
             List<HostPort> hints = managers.stream()
                     .filter(address -> !address.equals(settings.apiAddress()))
                     .toList();
@@ -190,9 +217,18 @@ final class ManagerLauncher {
             cleanUp(directory, null, false);
             throw e;
         }
-        AdvertisedAddresses advertised =
-                baseAddresses.withKey(keyFile.managerKey().publicKey());
-        return resume(directory, settings, advertised, environment, keyFile, false);
+        return resume(directory, settings, baseAddresses, environment, keyFile, false);
+    }
+
+    /** Checks that the manager in this directory may restart with these settings. */
+    static void requireRestartable(DataDirectory directory, ServerSettings settings, ManagerDependencies environment)
+            throws IOException {
+        ServerSettings stored = directory.settings();
+        if (!settings.name().equals(stored.name()) || !settings.interfaceName().equals(stored.interfaceName())) {
+            throw new IOException("cannot change the name or interface of a manager after it has joined (name "
+                    + stored.name() + ", interface " + stored.interfaceName() + ")");
+        }
+        requireNoClone(directory, stored, environment);
     }
 
     /**
@@ -228,7 +264,7 @@ final class ManagerLauncher {
     private static ManagerServer resume(
             DataDirectory directory,
             ServerSettings settings,
-            AdvertisedAddresses advertised,
+            AdvertisedAddresses baseAddresses,
             ManagerDependencies environment,
             SealingKeyFile keyFile,
             boolean awaitVoter)
@@ -245,12 +281,8 @@ final class ManagerLauncher {
             if (!epoch.begun()) {
                 directory.saveEpoch(epoch.withLog());
             }
-            Runnable renewal = renewalTask(directory, credentials, fabric, keyFile, environment);
-            renewal.run();
-            ManagerRemovalDetector detector = ManagerRemovalDetector.of(directory, credentials, fabric);
-            ReplicaCatchUpWaiter.await(fabric, identity.node(), addressBook, detector, renewal, environment.progress());
-            ManagerServer server = ManagerServer.serve(
-                    directory, settings, advertised, addressBook, fabric, environment, keyFile, credentials);
+            ManagerServer server = serveWhenCurrent(
+                    directory, settings, baseAddresses, addressBook, fabric, environment, keyFile, credentials);
             if (awaitVoter) {
                 try {
                     ReplicaCatchUpWaiter.awaitVoter(fabric, identity.node(), environment.progress());
@@ -264,6 +296,49 @@ final class ManagerLauncher {
             cleanUp(directory, fabric, false);
             throw e;
         }
+    }
+
+    /** Like {@link #resume}, for a replica that is already running. On failure, the caller closes the replica. */
+    static ManagerServer serve(
+            DataDirectory directory,
+            ServerSettings settings,
+            AdvertisedAddresses baseAddresses,
+            FabricStateReplica fabric,
+            ManagerDependencies environment)
+            throws IOException {
+        IdentityStore.Identity identity = directory.identityStore().identity();
+        SealingKeyFile keyFile = SealingKeyFile.open(directory.sealingKey(settings), environment.passphrase());
+        ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
+        ManagerAddressBook addressBook = loadAddressBook(directory, identity.node(), environment.clock());
+        new RaftReplicaLauncher(identity.cluster(), identity.node(), credentials, addressBook).track(fabric);
+        return serveWhenCurrent(
+                directory, settings, baseAddresses, addressBook, fabric, environment, keyFile, credentials);
+    }
+
+    private static ManagerServer serveWhenCurrent(
+            DataDirectory directory,
+            ServerSettings settings,
+            AdvertisedAddresses baseAddresses,
+            ManagerAddressBook addressBook,
+            FabricStateReplica fabric,
+            ManagerDependencies environment,
+            SealingKeyFile keyFile,
+            ManagerCredentials credentials)
+            throws IOException {
+        Runnable renewal = renewalTask(directory, credentials, fabric, keyFile, environment);
+        renewal.run();
+        ManagerRemovalDetector detector = ManagerRemovalDetector.of(directory, credentials, fabric);
+        ReplicaCatchUpWaiter.await(
+                fabric,
+                directory.identityStore().identity().node(),
+                addressBook,
+                detector,
+                renewal,
+                environment.progress());
+        AdvertisedAddresses advertised =
+                baseAddresses.withKey(keyFile.managerKey().publicKey());
+        return ManagerServer.serve(
+                directory, settings, advertised, addressBook, fabric, environment, keyFile, credentials);
     }
 
     private static ManagerAddressBook loadAddressBook(DataDirectory directory, NodeId self, InstantSource clock)

@@ -65,9 +65,14 @@ final class RaftReplicaLauncher {
         FabricStateReplica fabric = FabricStateReplica.open(
                 environment.logFactory().open(config), environment.clock(), environment.featureLevel());
         clock.set(fabric.clock());
+        track(fabric);
+        return fabric;
+    }
+
+    /** Follows the state of a running replica. */
+    void track(FabricStateReplica fabric) {
         update(fabric, fabric.view());
         var unused = fabric.watch(view -> update(fabric, view));
-        return fabric;
     }
 
     private void update(FabricStateReplica fabric, FabricStateView view) {

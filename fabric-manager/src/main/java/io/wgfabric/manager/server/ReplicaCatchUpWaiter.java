@@ -70,6 +70,14 @@ final class ReplicaCatchUpWaiter {
         awaitCondition(fabric, isVoter, null, () -> {}, () -> message, progress);
     }
 
+    static void requireRunning(FabricStateReplica fabric) throws IOException {
+        Throwable cause = fabric.haltCause();
+        if (cause != null || fabric.log().status().role() == RaftMemberStatus.Role.HALTED) {
+            throw new IOException(
+                    "replica halted: " + (cause == null ? "the log is closed" : cause.getMessage()), cause);
+        }
+    }
+
     private static boolean isMember(FabricStateReplica fabric, NodeId self) {
         FabricStateView view = fabric.view();
         return view.cluster().isPresent() && view.node(self).isPresent();
@@ -107,11 +115,7 @@ final class ReplicaCatchUpWaiter {
         LogMessageThrottle logBackoff = new LogMessageThrottle(System.nanoTime());
         long lastRenewalNanos = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            Throwable cause = fabric.haltCause();
-            if (cause != null || fabric.log().status().role() == RaftMemberStatus.Role.HALTED) {
-                throw new IOException(
-                        "replica halted: " + (cause == null ? "the log is closed" : cause.getMessage()), cause);
-            }
+            requireRunning(fabric);
             if (removalDetector != null) {
                 removalDetector.check();
             }

@@ -10,8 +10,13 @@ final class Sleeper {
         try {
             Thread.sleep(millis);
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new CancellationException("interrupted");
+            throw cancelled();
         }
+    }
+
+    /** Restores the interrupt status of the current thread, and returns the exception to throw. */
+    static CancellationException cancelled() {
+        Thread.currentThread().interrupt();
+        return new CancellationException("interrupted");
     }
 }
