@@ -10,8 +10,8 @@
   </parent>
 
   <artifactId>fabric-raft</artifactId>
-  <name>WireGuard Fabric Replication</name>
-  <description>The replicated log on JGroups and jgroups-raft.</description>
+  <name>WireGuard Fabric Raft</name>
+  <description>The built-in replication engine: Raft consensus, a write-ahead log and mutual TLS.</description>
 
   <properties>
     <module.name>io.wgfabric.raft</module.name>
@@ -23,21 +23,6 @@
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.jgroups</groupId>
-      <artifactId>jgroups</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.jgroups</groupId>
-      <artifactId>jgroups-raft</artifactId>
-    </dependency>
-    <!-- Unused, but the module descriptor of jgroups-raft requires it although its POM marks it optional. -->
-    <dependency>
-      <groupId>io.mashona</groupId>
-      <artifactId>mashona-logwriting</artifactId>
-      <version>${mashona.version}</version>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>

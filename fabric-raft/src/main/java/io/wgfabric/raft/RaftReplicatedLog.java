@@ -9,7 +9,6 @@ import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.raft.consensus.RaftSettings;
 import io.wgfabric.raft.net.TransportConfig;
-import io.wgfabric.raft.node.JGroupsStateMachineAdapter;
 import io.wgfabric.raft.node.RaftNode;
 import io.wgfabric.raft.node.SnapshotPolicy;
 import java.net.InetAddress;
@@ -30,13 +29,11 @@ import java.util.regex.Pattern;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.net.ssl.SSLContext;
-import org.jgroups.JChannel;
-import org.jgroups.protocols.raft.RAFT;
-import org.jgroups.raft.StateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Raft-based implementation of {@link ReplicatedLog}. It is also usable through JGroups.
+ * The built-in replication engine: a {@link ReplicatedLog} on this project's own Raft implementation, with mutual TLS
+ * between members.
  *
  * <p>Start the first member with {@link Builder#bootstrap()}. Every other member starts as an empty learner: it
  * receives the log and snapshots from the leader, and {@link #addVoter} promotes it. On later starts a member recovers
@@ -62,23 +59,6 @@ public final class RaftReplicatedLog implements ReplicatedLog {
     @Override
     public void start(ReplicatedStateMachine replica) {
         node.start(replica);
-    }
-
-    /**
-     * Starts the log with a jgroups-raft state machine. It uses the one passed to {@code new RaftHandle(channel(),
-     * machine)}. Call this instead of connecting the channel.
-     */
-    public void start() {
-        StateMachine stateMachine = Objects.requireNonNull(node.raft().stateMachine(), "the state machine is not set");
-        node.start(new JGroupsStateMachineAdapter(stateMachine));
-    }
-
-    /**
-     * Returns this log's JGroups channel. Use it to create a jgroups-raft {@code RaftHandle}. The log connects the
-     * channel on start and closes it on close.
-     */
-    public JChannel channel() {
-        return node.channel();
     }
 
     @Override
@@ -143,14 +123,6 @@ public final class RaftReplicatedLog implements ReplicatedLog {
     @Override
     public CompletionStage<Void> snapshot() {
         return node.snapshot();
-    }
-
-    /**
-     * Returns a jgroups-raft {@code RAFT} object for this member. Methods such as {@code setAsync}, {@code addServer}
-     * and {@code leader()} work on any member. The protocol's own log settings, such as {@code logDir}, are ignored.
-     */
-    public RAFT raft() {
-        return node.raft();
     }
 
     @Override

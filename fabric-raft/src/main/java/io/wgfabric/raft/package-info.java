@@ -1,4 +1,4 @@
-/** The Raft log and its JGroups integration. The entry point is {@link io.wgfabric.raft.RaftReplicatedLog}. */
+/** The built-in replication engine. The entry point is {@link io.wgfabric.raft.RaftReplicatedLog}. */
 @NullMarked
 package io.wgfabric.raft;
 

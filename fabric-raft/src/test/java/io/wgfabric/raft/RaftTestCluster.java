@@ -28,9 +28,6 @@ import java.util.function.UnaryOperator;
 final class RaftTestCluster implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** The maximum wait for a JGroups membership view. On a busy machine, views can lag far behind the Raft log. */
-    static final Duration VIEW_TIMEOUT = Duration.ofMinutes(1);
-
     record TestMember(String id, RaftReplicatedLog log, CommandRecordingReplica replica) {
         private void awaitLeader() {
             if (log.status().leader() == null) {

@@ -64,8 +64,8 @@ public final class ConsoleLogging {
     }
 
     /**
-     * Returns whether a library's log record is harmless noise. JGroups closes a connection when two managers connect
-     * simultaneously or one stops. Jetty warns about any bounded queue, and ours is bounded on purpose.
+     * Returns whether a library's log record is harmless noise. Jetty warns about any bounded queue, and ours is
+     * bounded on purpose.
      */
     private static boolean isBenign(LogRecord record) {
         String name = record.getLoggerName();
@@ -73,9 +73,6 @@ public final class ConsoleLogging {
         if (name == null || message == null) {
             return false;
         }
-        return name.startsWith("org.eclipse.jetty.")
-                ? message.contains("BlockingArrayQueue bounded at")
-                : name.startsWith("org.jgroups.")
-                        && (message.contains("failed sending graceful close") || message.contains("Socket is closed"));
+        return name.startsWith("org.eclipse.jetty.") && message.contains("BlockingArrayQueue bounded at");
     }
 }

@@ -153,7 +153,7 @@ class SecretLeakTest {
         outputs.forEach((source, content) -> findings.put(source, scanner.scan(content)));
         assertEquals(expectedFindings(outputs.keySet()), findings);
         String logged = new String(log.text(), StandardCharsets.UTF_8);
-        for (String logger : List.of("io.wgfabric.", "io.javalin.", "org.jgroups.", "org.eclipse.jetty.")) {
+        for (String logger : List.of("io.wgfabric.", "io.javalin.", "org.eclipse.jetty.")) {
             assertTrue(logged.contains("\n" + logger), "expected captured log output from " + logger);
         }
         assertSecretsOnlyInOwnerFiles();

@@ -56,13 +56,13 @@ public interface ReplicatedLogFactory {
     /** Opens a log without starting it. */
     ReplicatedLog open(LogConfig config);
 
-    /** Opens the Raft log that is used in production, which communicates over JGroups. */
+    /** Opens a log of the built-in Raft engine. */
     static ReplicatedLog builtIn(LogConfig config) {
         return build(builder(config), config);
     }
 
     /**
-     * Returns a factory for the JGroups-based Raft log. The log uses a fixed election timeout.
+     * Returns a factory for the built-in Raft engine. The log uses a fixed election timeout.
      *
      * @param electionTimeout the minimum time without a heartbeat before a follower starts an election; it waits up to
      *     twice as long. A leader sends five heartbeats in this time

@@ -16,7 +16,7 @@ public record RaftEntry(long index, long term, Kind kind, long origin, long requ
         NOOP(0),
         COMMAND(1),
         CONFIGURATION(2),
-        /** An internal command of the jgroups-raft library. It is stored only through that library's log interface. */
+        /** Reserved by the disk format. It is never appended, and applying it has no effect. */
         INTERNAL(3);
 
         private final int code;

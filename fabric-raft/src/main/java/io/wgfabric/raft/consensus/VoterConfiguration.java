@@ -10,7 +10,7 @@ import java.util.TreeSet;
 /**
  * An immutable Raft configuration: the set of voters. Any other connected member is a learner.
  *
- * <p>Quorums are always computed from this set, never from a cached count or a JGroups view.
+ * <p>Quorums are always computed from this set, never from a cached count or the connected members.
  */
 public record VoterConfiguration(SortedSet<String> voters) {
     public static final int MAX_VOTERS = 64;

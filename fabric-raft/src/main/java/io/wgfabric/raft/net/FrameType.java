@@ -1,7 +1,7 @@
 package io.wgfabric.raft.net;
 
 /** The type of a frame on a connection between members. The codes are part of the wire format and must not change. */
-public enum FrameType {
+enum FrameType {
     /** A {@link RaftMemberHandshake}, the first frame that each side sends. */
     HANDSHAKE(1),
     /** A keepalive reply. It can answer any frame and needs no reply itself. */
@@ -10,7 +10,8 @@ public enum FrameType {
     PING(3),
     ADDRESSES(4),
     RAFT(5),
-    JGROUPS(6);
+    /** Never sent, and ignored on receipt. Older managers send it during a rolling upgrade. */
+    OBSOLETE(6);
 
     private final int code;
 

@@ -34,9 +34,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maintains one connection to every reachable Raft member. Does not depend on JGroups group membership (views). Each
- * known address is dialed until its member is connected, and an unresponsive connection is closed and redialed. A
- * single non-blocking event loop serves all connections, so a dead member cannot delay a live one.
+ * Maintains one connection to every reachable Raft member. Each known address is dialed until its member is connected,
+ * and an unresponsive connection is closed and redialed. A single non-blocking event loop serves all connections, so a
+ * dead member cannot delay a live one.
  */
 public final class RaftConnectionManager implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(RaftConnectionManager.class.getName());
@@ -49,7 +49,8 @@ public final class RaftConnectionManager implements AutoCloseable {
 
     /** Receives frames and connectivity changes. Called on the event loop, so it must not block. */
     public interface Listener {
-        void onFrame(String from, FrameType type, byte[] payload);
+        /** Called with the payload of each Raft frame. */
+        void onFrame(String from, byte[] payload);
 
         /**
          * Called when a member connects or disconnects. Also called when a member announces its bootstrap ID, the
@@ -357,8 +358,8 @@ public final class RaftConnectionManager implements AutoCloseable {
         }
         if (type == FrameType.ADDRESSES) {
             handleAddresses(payload);
-        } else {
-            listener.onFrame(member, type, payload);
+        } else if (type == FrameType.RAFT) {
+            listener.onFrame(member, payload);
         }
     }
 
@@ -391,10 +392,10 @@ public final class RaftConnectionManager implements AutoCloseable {
         }
     }
 
-    /** Sends a frame from any thread without blocking. Returns false if the member is unreachable. */
-    public boolean send(String member, FrameType type, byte[] payload) {
+    /** Sends a Raft frame from any thread without blocking. Returns false if the member is unreachable. */
+    public boolean send(String member, byte[] payload) {
         RaftMemberConnection connection = established.get(member);
-        return connection != null && connection.send(type, payload);
+        return connection != null && connection.send(FrameType.RAFT, payload);
     }
 
     /** Returns the random ID that the cluster was given at bootstrap. It is 0 until this member learns it. */

@@ -2,7 +2,6 @@ package io.wgfabric.raft.node;
 
 import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.raft.consensus.RaftEvent;
-import io.wgfabric.raft.net.FrameType;
 import io.wgfabric.raft.net.RaftMemberAuthorizer;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -12,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 final class FrameDispatcher {
     private static final System.Logger LOG = System.getLogger(FrameDispatcher.class.getName());
 
-    private final JGroupsTransport transport;
     private final RaftMemberAuthorizer authorizer;
     private final RaftEventQueue mailbox;
     private final RaftProposalTracker proposals;
@@ -21,13 +19,11 @@ final class FrameDispatcher {
     private volatile @Nullable BiConsumer<String, byte[]> datagramListener;
 
     FrameDispatcher(
-            JGroupsTransport transport,
             RaftMemberAuthorizer authorizer,
             RaftEventQueue mailbox,
             RaftProposalTracker proposals,
             RaftExecutors executors,
             Supplier<@Nullable ReplicatedStateMachine> replica) {
-        this.transport = transport;
         this.authorizer = authorizer;
         this.mailbox = mailbox;
         this.proposals = proposals;
@@ -39,11 +35,7 @@ final class FrameDispatcher {
         datagramListener = listener;
     }
 
-    void dispatch(String from, FrameType type, byte[] payload) {
-        if (type == FrameType.JGROUPS) {
-            transport.onPeerMessage(from, payload);
-            return;
-        }
+    void dispatch(String from, byte[] payload) {
         RaftFrame frame;
         try {
             frame = RaftFrame.decode(payload, 0, payload.length);

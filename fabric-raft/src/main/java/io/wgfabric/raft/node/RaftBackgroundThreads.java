@@ -104,7 +104,7 @@ final class RaftBackgroundThreads {
         });
     }
 
-    RaftLoop.@Nullable RaftCoreStatus publishedState() {
+    private RaftLoop.@Nullable RaftCoreStatus publishedState() {
         RaftLoop raftLoop = loop;
         return raftLoop == null ? null : raftLoop.publishedState();
     }

@@ -33,8 +33,6 @@ final class RaftLoop implements Runnable, RaftIoExecutor.Callbacks {
             @Nullable String leader,
             long term,
             long commitIndex,
-            long baseIndex,
-            long lastIndex,
             VoterConfiguration configuration,
             long electionMillis) {
 
@@ -184,8 +182,6 @@ final class RaftLoop implements Runnable, RaftIoExecutor.Callbacks {
                 core.leader(),
                 core.term(),
                 core.commitIndex(),
-                core.baseIndex(),
-                core.lastIndex(),
                 core.configuration(),
                 core.electionMillis());
     }

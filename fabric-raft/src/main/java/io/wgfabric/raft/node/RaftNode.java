@@ -8,7 +8,6 @@ import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.raft.consensus.RaftCore;
 import io.wgfabric.raft.consensus.RaftSettings;
-import io.wgfabric.raft.net.FrameType;
 import io.wgfabric.raft.net.RaftConnectionManager;
 import io.wgfabric.raft.net.RaftMemberAuthorizer;
 import io.wgfabric.raft.net.TransportConfig;
@@ -20,7 +19,6 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
-import org.jgroups.JChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,10 +31,6 @@ public final class RaftNode implements RaftConnectionManager.Listener {
     private static final System.Logger LOG = System.getLogger(RaftNode.class.getName());
     private static final long TIMER_MILLIS = 10;
 
-    /** The startup delay for discovering other JGroups members. Without it, a member would form a group alone. */
-    private static final long VIEW_DISCOVERY_MILLIS = 500;
-
-    private final String group;
     private final String self;
     private final boolean bootstrap;
 
@@ -45,15 +39,12 @@ public final class RaftNode implements RaftConnectionManager.Listener {
     private final RaftBackgroundThreads engine;
     private final RaftMemberAuthorizer authorizer;
     private final RaftConnectionManager connections;
-    private final JGroupsTransport transport;
-    private final FabricRaftProtocol raft;
     private final RaftProposalTracker proposals;
     private final FrameDispatcher dispatcher;
     private final ClusterBootstrapper bootstrapper;
     private final RaftConnectivityReporter connectivity;
 
     private volatile @Nullable ReplicatedStateMachine replica;
-    private volatile @Nullable JChannel channel;
     private boolean started;
     private boolean closed;
 
@@ -68,7 +59,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
             SnapshotPolicy snapshotPolicy,
             int maxPending,
             Predicate<String> memberFilter) {
-        this.group = epoch == 1 ? cluster : cluster + "." + epoch;
+        String group = epoch == 1 ? cluster : cluster + "." + epoch;
         this.self = self;
         this.bootstrap = bootstrap;
         RaftEventQueue mailbox = new RaftEventQueue();
@@ -83,8 +74,6 @@ public final class RaftNode implements RaftConnectionManager.Listener {
                 authorizer,
                 engine::keepaliveTimeoutMillis,
                 this);
-        this.transport = new JGroupsTransport(self, connections::send, authorizer);
-        this.raft = new FabricRaftProtocol(self, new JGroupsRaftApiAdapter(this, engine));
         this.proposals = new RaftProposalTracker(
                 self,
                 incarnation,
@@ -94,29 +83,13 @@ public final class RaftNode implements RaftConnectionManager.Listener {
                 executors::runCallback,
                 System::nanoTime,
                 () -> NoLeaderErrorFormatter.of(status()));
-        this.dispatcher = new FrameDispatcher(transport, authorizer, mailbox, proposals, executors, () -> replica);
+        this.dispatcher = new FrameDispatcher(authorizer, mailbox, proposals, executors, () -> replica);
         this.bootstrapper = new ClusterBootstrapper(self, connections, storage, engine::executeDiskTask);
         this.connectivity = new RaftConnectivityReporter(mailbox, connections);
-        executors.addListener(raft::publishRoleChange);
     }
 
     public long rejectionCount() {
         return authorizer.rejectionCount();
-    }
-
-    /** Returns the JGroups channel, creating it on the first call. Only this class may connect or close it. */
-    public synchronized JChannel channel() {
-        JChannel result = channel;
-        if (result == null) {
-            try {
-                result = JGroupsStack.createChannel(self, transport, connections::connected, raft);
-            } catch (Exception e) {
-                String message = "Raft member " + self + " cannot set up JGroups messaging: " + e.getMessage();
-                throw new ReplicatedLogException(Outcome.NOT_APPLIED, message, e);
-            }
-            channel = result;
-        }
-        return result;
     }
 
     public synchronized void start(ReplicatedStateMachine target) {
@@ -127,10 +100,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         replica = target;
         try {
             startEngine(target);
-            // Connect the channel last, so that the log does not wait for a JGroups view.
-            connections.awaitInitialDiscovery(VIEW_DISCOVERY_MILLIS);
-            channel().connect(group);
-        } catch (Exception e) {
+        } catch (IOException | RuntimeException e) {
             releaseResources();
             throw e instanceof ReplicatedLogException logException
                     ? logException
@@ -160,12 +130,12 @@ public final class RaftNode implements RaftConnectionManager.Listener {
     }
 
     private boolean send(String member, RaftFrame frame) {
-        return connections.send(member, FrameType.RAFT, RaftFrame.encode(frame));
+        return connections.send(member, RaftFrame.encode(frame));
     }
 
     @Override
-    public void onFrame(String from, FrameType type, byte[] payload) {
-        dispatcher.dispatch(from, type, payload);
+    public void onFrame(String from, byte[] payload) {
+        dispatcher.dispatch(from, payload);
     }
 
     @Override
@@ -183,10 +153,6 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         LOG.log(System.Logger.Level.ERROR, "Halting member " + self + ": " + cause.getMessage(), cause);
         engine.stop();
         proposals.stop(cause);
-        JChannel currentChannel = channel;
-        if (currentChannel != null) {
-            executors.newThread("leave", currentChannel::close).start();
-        }
         executors.newThread("disconnect", connections::close).start();
         ReplicatedStateMachine target = replica;
         if (target != null) {
@@ -238,10 +204,6 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         return engine.status(connections::connected);
     }
 
-    public FabricRaftProtocol raft() {
-        return raft;
-    }
-
     public void onStatusChange(Runnable listener) {
         executors.addListener(listener);
     }
@@ -281,10 +243,6 @@ public final class RaftNode implements RaftConnectionManager.Listener {
 
     private void releaseResources() {
         engine.stop();
-        JChannel currentChannel = channel;
-        if (currentChannel != null) {
-            currentChannel.close();
-        }
         connections.close();
         engine.join();
         storage.close();

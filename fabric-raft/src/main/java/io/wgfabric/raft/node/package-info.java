@@ -1,4 +1,4 @@
-/** The runtime around the Raft core: threads, request forwarding to the leader, and the JGroups protocol stack. */
+/** The runtime around the Raft core: threads, log application and request forwarding to the leader. */
 @NullMarked
 package io.wgfabric.raft.node;
 

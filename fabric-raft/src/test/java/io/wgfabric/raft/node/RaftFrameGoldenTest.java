@@ -16,8 +16,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jgroups.conf.ClassConfigurator;
-import org.jgroups.util.Util;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -78,17 +76,5 @@ class RaftFrameGoldenTest {
                 Arrays.stream(RejectReason.values())
                         .map(reason -> reason + " " + reason.code())
                         .toList());
-    }
-
-    /**
-     * Tests that the JGroups class ID (magic number) of member addresses is stable. JGroups writes it before every
-     * address, so it is part of the wire format.
-     */
-    @Test
-    void memberAddressRoundTripsWithStableMagicNumber() throws Exception {
-        MemberAddress address = new MemberAddress("m1");
-        byte[] bytes = Util.objectToByteBuffer(address);
-        assertEquals(address, Util.objectFromByteBuffer(bytes));
-        assertEquals(7352, ClassConfigurator.getMagicNumber(MemberAddress.class));
     }
 }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BlackholePartitionTest {
     private static final Duration MAX_OUTAGE = Duration.ofSeconds(8);
 
-    /** How long the partition lasts. JGroups has time to drop the unreachable members and close their connections. */
+    /** How long the partition lasts. It exceeds the outage limit by a wide margin. */
     private static final Duration PARTITION_DURATION = Duration.ofSeconds(14);
 
     @BeforeEach
@@ -50,9 +50,9 @@ class BlackholePartitionTest {
         }
     }
 
-    /** Tests that writes continue when the JGroups coordinator can reach only one of the three other members. */
+    /** Tests that writes continue when a follower can reach only one other member, which is not the leader. */
     @Test
-    void partitionedJGroupsCoordinatorDoesNotBlockWrites(@TempDir Path directory) throws Exception {
+    void partiallyConnectedFollowerDoesNotBlockWrites(@TempDir Path directory) throws Exception {
         try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 4)) {
             assertPassed(cluster.partition(
                     List.of(new PartitionableLink(1, 2), new PartitionableLink(2, 3)), PARTITION_DURATION, MAX_OUTAGE));

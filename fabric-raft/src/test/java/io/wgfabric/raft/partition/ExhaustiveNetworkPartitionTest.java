@@ -44,7 +44,7 @@ final class ExhaustiveNetworkPartitionTest {
      * isolates the remaining member, {@code third}.
      */
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3})
+    @ValueSource(ints = {NetworkPartitionResult.LEADER, 3})
     void restoredLinkSustainsQuorum(int third, @TempDir Path directory) throws Exception {
         List<PartitionableLink> link = PartitionableLink.partitionPatterns(3).stream()
                 .filter(cut ->

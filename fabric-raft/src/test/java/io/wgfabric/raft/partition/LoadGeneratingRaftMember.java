@@ -19,14 +19,12 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.jgroups.View;
-import org.jgroups.raft.util.Utils;
 
 /**
  * A Raft member process that generates its share of the cluster's write load. The total load is 20 writes of 8 KB per
  * second, plus a burst of 100 every two seconds. The process prints {@code ok NANOS} for each successful write, and its
- * cluster status 20 times per second. It reads the commands {@code write} (start writing), {@code add ID} and
- * {@code remove ID}, and exits at end of input.
+ * cluster status 20 times per second. It reads the commands {@code write} (start writing) and {@code add ID},
+ * and exits at end of input.
  */
 final class LoadGeneratingRaftMember {
     private static final int PORT = 7800;
@@ -93,9 +91,8 @@ final class LoadGeneratingRaftMember {
             writing = true;
             return;
         }
-        String[] words = command.split(" ", 2);
-        var future = words[0].equals("add") ? log.addVoter(words[1], TIMEOUT) : log.removeVoter(words[1], TIMEOUT);
-        var unused = future.whenComplete((result, error) -> System.err.println(command + ": " + error));
+        var unused = log.addVoter(command.substring("add ".length()), TIMEOUT)
+                .whenComplete((result, error) -> System.err.println(command + ": " + error));
     }
 
     private void tick() {
@@ -121,13 +118,10 @@ final class LoadGeneratingRaftMember {
 
     private String statusLine() {
         RaftMemberStatus status = log.status();
-        View view = log.channel().getView();
-        String coordinator = view == null ? "-" : Utils.extractRaftId(view.getCoord());
         return String.join(
                 " ",
                 "state",
                 Objects.requireNonNullElse(status.leader(), "-"),
-                coordinator,
                 Long.toString(status.appliedIndex()),
                 String.join(",", status.voters()),
                 String.join(",", status.connected()));

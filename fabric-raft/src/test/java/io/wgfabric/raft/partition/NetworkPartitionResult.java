@@ -14,10 +14,7 @@ import java.util.stream.Collectors;
 record NetworkPartitionResult(
         int members, List<PartitionableLink> cut, Duration duration, Duration outage, Duration limit) {
     static final int LEADER = 1;
-    /** The member number of the JGroups coordinator. In these tests, that member is never the Raft leader. */
-    static final int COORDINATOR = 2;
-
-    static final int FOLLOWER = 3;
+    static final int FOLLOWER = 2;
 
     static final String HEADER = "MEMBERS  DURATION  MAX OUTAGE   LIMIT   RESULT    CUT";
 
@@ -26,9 +23,7 @@ record NetworkPartitionResult(
     }
 
     private static String name(int position) {
-        return position == LEADER
-                ? "leader"
-                : position == COORDINATOR ? "coordinator" : "follower " + (position - COORDINATOR);
+        return position == LEADER ? "leader" : "follower " + (position - LEADER);
     }
 
     private String describeCut() {

@@ -23,7 +23,6 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.awaitility.core.ConditionTimeoutException;
 
@@ -43,14 +42,13 @@ final class PartitionTestCluster implements AutoCloseable {
     private static final int MAX_LAG = 2 * LoadGeneratingRaftMember.BURST_SIZE;
 
     /** The status that a Raft member process last reported. */
-    private record MemberStatus(
-            String leader, String coordinator, long applied, Set<String> voters, Set<String> connected) {
-        static final MemberStatus NONE = new MemberStatus(UNKNOWN, UNKNOWN, 0, Set.of(), Set.of());
+    private record MemberStatus(String leader, long applied, Set<String> voters, Set<String> connected) {
+        static final MemberStatus NONE = new MemberStatus(UNKNOWN, 0, Set.of(), Set.of());
 
         static MemberStatus parse(String[] fields) {
-            Set<String> voters = Set.of(fields[4].split(",", -1));
-            Set<String> connected = Set.of(fields[5].split(",", -1));
-            return new MemberStatus(fields[1], fields[2], Long.parseLong(fields[3]), voters, connected);
+            Set<String> voters = Set.of(fields[3].split(",", -1));
+            Set<String> connected = Set.of(fields[4].split(",", -1));
+            return new MemberStatus(fields[1], Long.parseLong(fields[2]), voters, connected);
         }
     }
 
@@ -133,22 +131,17 @@ final class PartitionTestCluster implements AutoCloseable {
             members.put(number, new MemberHandle(network.start(number, program, directory.resolve(id + ".log"))));
         }
         for (int number = 2; number <= count; number++) {
-            changeMembership("add", number, number);
+            addVoter(number);
         }
     }
 
     /**
      * Waits until the cluster runs steadily under write load. It starts the load, and every member must be up to date
-     * and submit writes without interruption. First moves Raft leadership away from the JGroups coordinator. A later
-     * outage is then caused by the partition rather than by a busy machine.
+     * and submit writes without interruption. A later outage is then caused by the partition rather than by a busy
+     * machine.
      */
     void awaitSteadyState() {
         awaitCondition(() -> isConverged(members.size()));
-        while (leader() == coordinator()) {
-            int oldLeader = leader();
-            changeMembership("remove", oldLeader, members.size() - 1);
-            changeMembership("add", oldLeader, members.size());
-        }
         members.values().forEach(member -> member.sendCommand("write"));
         awaitCondition(() -> {
             long now = System.nanoTime();
@@ -181,39 +174,29 @@ final class PartitionTestCluster implements AutoCloseable {
                 && applied.getMax() - applied.getMin() <= MAX_LAG
                 && states.stream()
                         .allMatch(state -> state.leader.equals(first.leader)
-                                && state.coordinator.equals(first.coordinator)
                                 && state.voters.size() == voters
                                 && state.connected.size() == members.size());
     }
 
-    /**
-     * Retries a membership change until the voter count is {@code voters}. A new leader rejects the change at first.
-     */
-    private void changeMembership(String action, int target, int voters) {
+    /** Adds the next member as a voter. Retries, because a new leader rejects the change at first. */
+    private void addVoter(int number) {
         AtomicLong nextAttempt = new AtomicLong(System.nanoTime());
         awaitCondition(() -> {
             MemberHandle leader = members.get(leader());
             if (leader != null && System.nanoTime() - nextAttempt.get() >= 0) {
-                leader.sendCommand(action + " " + LoadGeneratingRaftMember.id(target));
+                leader.sendCommand("add " + LoadGeneratingRaftMember.id(number));
                 nextAttempt.set(System.nanoTime() + LoadGeneratingRaftMember.TIMEOUT.toNanos());
             }
-            return isConverged(voters);
+            return isConverged(number);
         });
     }
 
+    /** Returns the number of the member that a majority reports as the leader, or 0. */
     private int leader() {
-        return majorityChoice(MemberStatus::leader);
-    }
-
-    private int coordinator() {
-        return majorityChoice(MemberStatus::coordinator);
-    }
-
-    private int majorityChoice(Function<MemberStatus, String> field) {
         for (int number : members.keySet()) {
             String id = LoadGeneratingRaftMember.id(number);
             long votes = members.values().stream()
-                    .filter(member -> field.apply(member.state).equals(id))
+                    .filter(member -> member.state.leader.equals(id))
                     .count();
             if (2 * votes > members.size()) {
                 return number;
@@ -227,9 +210,6 @@ final class PartitionTestCluster implements AutoCloseable {
             throws IOException {
         awaitCondition(() -> leader() != 0);
         Set<Integer> ordering = new LinkedHashSet<>(List.of(leader()));
-        if (coordinator() != 0) {
-            ordering.add(coordinator());
-        }
         ordering.addAll(members.keySet());
         List<Integer> numbers = List.copyOf(ordering);
         long from = System.nanoTime();

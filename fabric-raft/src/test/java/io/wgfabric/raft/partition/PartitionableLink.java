@@ -25,9 +25,8 @@ record PartitionableLink(int low, int high) {
     }
 
     /**
-     * Returns all combinations of link failures that leave a fully connected quorum. Position 1 is the leader and
-     * position 2 is the JGroups coordinator. The other members are interchangeable, so patterns that differ only by
-     * their order appear once.
+     * Returns all combinations of link failures that leave a fully connected quorum. Position 1 is the leader. The
+     * followers are interchangeable, so patterns that differ only by their order appear once.
      */
     static List<List<PartitionableLink>> partitionPatterns(int members) {
         List<PartitionableLink> all = new ArrayList<>();
@@ -65,11 +64,11 @@ record PartitionableLink(int low, int high) {
                 .sum();
     }
 
-    /** Returns the permutations of the member numbers. Members 1 (leader) and 2 (JGroups coordinator) stay fixed. */
+    /** Returns the permutations of the member numbers. Member 1, the leader, stays fixed. */
     private static List<int[]> permutations(int members) {
         List<int[]> permutations =
                 new ArrayList<>(List.of(IntStream.rangeClosed(0, members).toArray()));
-        for (int position = 3; position < members; position++) {
+        for (int position = 2; position < members; position++) {
             for (int[] permutation : List.copyOf(permutations)) {
                 for (int swapWith = position + 1; swapWith <= members; swapWith++) {
                     int[] next = permutation.clone();

@@ -13,20 +13,14 @@ class PartitionableLinkTest {
         PartitionableLink second = new PartitionableLink(1, 3);
         PartitionableLink third = new PartitionableLink(2, 3);
         assertEquals(
-                List.of(
-                        List.of(first),
-                        List.of(second),
-                        List.of(first, second),
-                        List.of(third),
-                        List.of(first, third),
-                        List.of(second, third)),
+                List.of(List.of(first), List.of(first, second), List.of(third), List.of(first, third)),
                 PartitionableLink.partitionPatterns(3));
     }
 
     @Test
     void omitsPatternsThatDifferOnlyByFollowerOrder() {
         List<List<PartitionableLink>> patterns = PartitionableLink.partitionPatterns(4);
-        assertTrue(patterns.contains(List.of(new PartitionableLink(1, 3))));
+        assertTrue(patterns.contains(List.of(new PartitionableLink(1, 2))));
         assertTrue(!patterns.contains(List.of(new PartitionableLink(1, 4))));
         // Cutting two disjoint links leaves no three of the four members fully connected.
         assertTrue(!patterns.contains(List.of(new PartitionableLink(1, 2), new PartitionableLink(3, 4))));

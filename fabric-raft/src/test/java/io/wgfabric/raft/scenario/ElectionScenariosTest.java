@@ -15,7 +15,7 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
      * voters, whether they come from the log or a snapshot (section 4.1).
      */
     @Test
-    void s01_bootstrapMemberAloneIsNoQuorumAfterSnapshotAndRestart() {
+    void bootstrapMemberAloneIsNoQuorumAfterSnapshotAndRestart() {
         cluster.bootstrap("A", "B", "C");
         cluster.write("before");
         cluster.member("A").snapshot();
@@ -34,7 +34,7 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
 
     /** Tests that a restarted member cannot commit entries alone. It restores the voters from its log (section 4.1). */
     @Test
-    void s02_unreplicatedSuffixIsNotAppliedAfterRestart() {
+    void unreplicatedSuffixIsNotAppliedAfterRestart() {
         cluster.bootstrap("A", "B", "C");
         cluster.write("before");
         cluster.hold("A", ANY, MessageType.APPEND);
@@ -54,7 +54,7 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
     }
 
     @Test
-    void s03_lateVoteFromEarlierTermIsIgnored() {
+    void lateVoteFromEarlierTermIsIgnored() {
         cluster.bootstrap("A", "B", "C");
         cluster.crash("A");
         cluster.restart("A");
@@ -78,7 +78,7 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
      * one thread owns the term, vote and log (section 3.6.1).
      */
     @Test
-    void s04_voteRacingWithAppendLosesNoAcknowledgedEntry() {
+    void voteRacingWithAppendLosesNoAcknowledgedEntry() {
         cluster.bootstrap("A", "B", "C");
         cluster.write("before");
         cluster.hold("A", ANY, MessageType.APPEND);
@@ -101,7 +101,7 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
      * and its term never decreases (sections 3.4 and 3.8).
      */
     @Test
-    void s05_votesOncePerTermDespiteCrashAtAnyDiskWrite() {
+    void votesOncePerTermDespiteCrashAtAnyDiskWrite() {
         for (int operation = 0; operation < 6; operation++) {
             resetCluster(operation);
             checkSingleVoteDuringCatchUp(operation);
@@ -146,11 +146,11 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
     }
 
     /**
-     * A candidate needs votes from a majority of its latest Raft configuration. A majority of the JGroups group is not
-     * enough (section 4.1).
+     * A candidate needs votes from a majority of its latest Raft configuration. A majority of the reachable members is
+     * not enough (section 4.1).
      */
     @Test
-    void s06_staleConfigurationCannotElectMinorityLeader() {
+    void staleConfigurationCannotElectMinorityLeader() {
         cluster.bootstrap("A", "B", "C");
         cluster.isolate("B");
         cluster.advance(1000);
@@ -174,7 +174,7 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
      * current term (sections 3.3 and 9.6).
      */
     @Test
-    void s17_memberWithHigherTermRejoins() {
+    void memberWithHigherTermRejoins() {
         cluster.bootstrap("A", "B", "C");
         cluster.hold("C", "B", MessageType.VOTE_REQUEST);
         cluster.elect("C", "B");
@@ -183,7 +183,6 @@ class ElectionScenariosTest extends RaftScenarioTestBase {
         cluster.advance(1500);
         assertTrue(cluster.member("C").term() > cluster.member("A").term());
         cluster.heal();
-        cluster.moveToFrontOfView("A");
         cluster.advance(1500);
         cluster.crash("B");
         cluster.expectProgress("without B");

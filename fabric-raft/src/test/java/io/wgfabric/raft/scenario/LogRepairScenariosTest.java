@@ -26,7 +26,7 @@ class LogRepairScenariosTest extends RaftScenarioTestBase {
 
     /** Tests that a heartbeat does not make a follower commit stale entries. See Raft dissertation section 3.5. */
     @Test
-    void s07_heartbeatDoesNotCommitOldLeadersSuffix() {
+    void heartbeatDoesNotCommitOldLeadersSuffix() {
         createStaleSuffix("tail");
         cluster.advance(3000);
         cluster.hold("B", "A", MessageType.APPEND);
@@ -40,7 +40,7 @@ class LogRepairScenariosTest extends RaftScenarioTestBase {
     }
 
     @Test
-    void s08_resentBatchReplacesConflictingSuffix() {
+    void resentBatchReplacesConflictingSuffix() {
         cluster.bootstrap("A", "B", "C");
         cluster.hold(ANY, "A", MessageType.RESPONSE);
         cluster.proposeAndDeliver("A", "head");
@@ -70,7 +70,7 @@ class LogRepairScenariosTest extends RaftScenarioTestBase {
      * index (section 3.5).
      */
     @Test
-    void s09_higherCommitIndexDoesNotCommitStaleSuffix() {
+    void higherCommitIndexDoesNotCommitStaleSuffix() {
         createStaleSuffix("tail");
         cluster.hold("B", "A", MessageType.APPEND);
         cluster.advance(100);
@@ -88,7 +88,7 @@ class LogRepairScenariosTest extends RaftScenarioTestBase {
      * log on a mismatch, nor acknowledge more than the request covered (section 3.5).
      */
     @Test
-    void s10_leaderCrashBeforeLocalAppendLosesNoAcknowledgedEntry() {
+    void leaderCrashBeforeLocalAppendLosesNoAcknowledgedEntry() {
         cluster.bootstrap("A", "B", "C");
         cluster.hold("A", "C", MessageType.APPEND);
         cluster.member("A").crashAt(0);
@@ -116,7 +116,7 @@ class LogRepairScenariosTest extends RaftScenarioTestBase {
      * previous log index (section 3.5).
      */
     @Test
-    void t24_heartbeatResponseDoesNotAcknowledgeWholeLog() {
+    void heartbeatResponseDoesNotAcknowledgeWholeLog() {
         createStaleSuffix("tail 1", "tail 2", "tail 3");
         cluster.hold("B", "A", MessageType.ENTRIES);
         cluster.hold("B", "C", MessageType.APPEND);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class MembershipScenariosTest extends RaftScenarioTestBase {
 
     @Test
-    void s14_acknowledgmentFromRemovedMemberDoesNotCount() {
+    void acknowledgmentFromRemovedMemberDoesNotCount() {
         cluster.bootstrap("A", "B", "C", "D", "E");
         cluster.hold(ANY, "A", MessageType.RESPONSE);
         cluster.changeMembership("A", "E", false);
@@ -33,7 +33,7 @@ class MembershipScenariosTest extends RaftScenarioTestBase {
      * of its own term first (Raft dissertation section 4.1).
      */
     @Test
-    void s15_newLeaderCommitsPendingAdditionBeforeRemoval() {
+    void newLeaderCommitsPendingAdditionBeforeRemoval() {
         cluster.bootstrap("A", "B", "C");
         cluster.start("D");
         cluster.write("for D");
@@ -95,7 +95,7 @@ class MembershipScenariosTest extends RaftScenarioTestBase {
      * stops once the others know it left (section 4.2.2).
      */
     @Test
-    void s16_clusterStaysAvailableAfterLeaderRemovesItself() {
+    void clusterStaysAvailableAfterLeaderRemovesItself() {
         cluster.bootstrap("A", "B", "C");
         leaveAndStop("A");
         cluster.elect("B", "C");
@@ -115,7 +115,7 @@ class MembershipScenariosTest extends RaftScenarioTestBase {
     }
 
     @Test
-    void t06_learnerCatchesUpUnderLoad() {
+    void learnerCatchesUpUnderLoad() {
         cluster.bootstrap("A");
         cluster.write("one");
         cluster.write("two");

@@ -11,7 +11,7 @@ class RaftFaultScenariosTest extends RaftScenarioTestBase {
     /** Tests that a leader discards a partial write after its disk fills up. See Raft dissertation section 3.8. */
     @Test
     @Tag("host")
-    void s18_partialWriteOnFullDiskIsDiscarded() throws IOException {
+    void partialWriteOnFullDiskIsDiscarded() throws IOException {
         try (DiskFullTestMount disk = DiskFullTestMount.mount(cluster.directory("A"))) {
             cluster.bootstrap("A", "B", "C");
             cluster.write("one");
@@ -32,7 +32,7 @@ class RaftFaultScenariosTest extends RaftScenarioTestBase {
     }
 
     @Test
-    void s18_leaderWithFailedDiskIsReplaced() {
+    void leaderWithFailedDiskIsReplaced() {
         cluster.bootstrap("A", "B", "C");
         cluster.write("one");
         // Interrupting the thread closes the file channel, so this write and all later ones fail.
@@ -52,7 +52,7 @@ class RaftFaultScenariosTest extends RaftScenarioTestBase {
      * leadership (section 6.4).
      */
     @Test
-    void s19_pausedLeaderServesNoStaleReads() {
+    void pausedLeaderServesNoStaleReads() {
         cluster.bootstrap("A", "B", "C");
         cluster.write("before");
         cluster.hold("A", ANY, MessageType.APPEND);
@@ -72,7 +72,7 @@ class RaftFaultScenariosTest extends RaftScenarioTestBase {
     }
 
     @Test
-    void t01_readWithoutQuorumAcknowledgesNoWrite() {
+    void readWithoutQuorumAcknowledgesNoWrite() {
         cluster.bootstrap("A", "B", "C");
         cluster.crash("B");
         cluster.crash("C");

@@ -1,12 +1,5 @@
 package io.wgfabric.raft.scenario;
 
-import static io.wgfabric.raft.scenario.InvariantViolationError.ViolationType.DIVERGED;
-import static io.wgfabric.raft.scenario.InvariantViolationError.ViolationType.MINORITY_COMMIT;
-import static io.wgfabric.raft.scenario.InvariantViolationError.ViolationType.STALE_READ;
-import static io.wgfabric.raft.scenario.InvariantViolationError.ViolationType.TWO_LEADERS;
-
-import io.wgfabric.raft.scenario.InvariantViolationError.Finding;
-import io.wgfabric.raft.scenario.InvariantViolationError.ViolationType;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -16,23 +9,37 @@ import java.util.Set;
 
 /** Checks client acknowledgments and member actions against Raft's safety properties (dissertation figure 3.2). */
 final class RaftInvariantChecker {
+    enum ViolationType {
+        /** An acknowledged command was lost. No running member stores it, or it was not applied. */
+        LOST_WRITE,
+        /** A command was acknowledged before a quorum had stored it. */
+        MINORITY_COMMIT,
+        /** Two members applied different commands at the same position. */
+        DIVERGED,
+        /** Two members were leader in the same term. */
+        TWO_LEADERS,
+        /** A linearizable read missed a previously acknowledged command. */
+        STALE_READ,
+        /** A follower lost a command that it had acknowledged. */
+        DELETED_ENTRY,
+        /** A quorum is running and connected, but no command is acknowledged. */
+        NO_PROGRESS
+    }
+
     private final Map<Long, String> leaders = new HashMap<>();
     private final List<String> history = new ArrayList<>();
     private final Set<String> acknowledged = new LinkedHashSet<>();
-    private final List<Finding> findings = new ArrayList<>();
+    private final Set<String> findings = new LinkedHashSet<>();
 
     void report(ViolationType kind, String detail) {
-        Finding finding = new Finding(kind, detail);
-        if (!findings.contains(finding)) {
-            findings.add(finding);
-        }
+        findings.add(kind + ": " + detail);
     }
 
     /** Checks Election Safety: at most one leader per term. */
     void onLeaderElected(String member, long term) {
         String other = leaders.putIfAbsent(term, member);
         if (other != null && !other.equals(member)) {
-            report(TWO_LEADERS, other + " and " + member + " were both leader in term " + term);
+            report(ViolationType.TWO_LEADERS, other + " and " + member + " were both leader in term " + term);
         }
     }
 
@@ -42,7 +49,9 @@ final class RaftInvariantChecker {
             history.add(command);
         } else if (position > history.size() || !history.get(position).equals(command)) {
             String expected = position < history.size() ? history.get(position) : "nothing";
-            report(DIVERGED, member + " applied '" + command + "' where another member applied '" + expected + "'");
+            report(
+                    ViolationType.DIVERGED,
+                    member + " applied '" + command + "' where another member applied '" + expected + "'");
         }
     }
 
@@ -51,7 +60,7 @@ final class RaftInvariantChecker {
         acknowledged.add(command);
         if (stored <= voters / 2) {
             report(
-                    MINORITY_COMMIT,
+                    ViolationType.MINORITY_COMMIT,
                     "'" + command + "' was acknowledged with only " + stored + " of " + voters + " voters");
         }
     }
@@ -60,7 +69,7 @@ final class RaftInvariantChecker {
         for (String command : acknowledgedBefore) {
             if (!observed.contains(command)) {
                 report(
-                        STALE_READ,
+                        ViolationType.STALE_READ,
                         "read on " + member + " returned " + observed + ", without acknowledged '" + command + "'");
             }
         }
@@ -72,7 +81,7 @@ final class RaftInvariantChecker {
 
     void check() {
         if (!findings.isEmpty()) {
-            throw new InvariantViolationError(findings);
+            throw new AssertionError(String.join("\n", findings));
         }
     }
 }

@@ -54,7 +54,7 @@ class RaftNodeFailureScenariosTest {
 
     @Test
     @Tag("host")
-    void s18_leaderWithFullDiskHaltsAndRecoversConsistently(@TempDir Path directory) throws Exception {
+    void leaderWithFullDiskHaltsAndRecoversConsistently(@TempDir Path directory) throws Exception {
         CommandRecordingReplica replicaOfB = new CommandRecordingReplica();
         try (DiskFullTestMount disk = DiskFullTestMount.mount(directory.resolve("a"));
                 RaftReplicatedLog b = startMember("b", directory, replicaOfB);
@@ -87,7 +87,7 @@ class RaftNodeFailureScenariosTest {
     }
 
     @Test
-    void s20_forwardedCommandsCompleteAtMostOnceAfterLeaderCrash(@TempDir Path directory) throws Exception {
+    void forwardedCommandsCompleteAtMostOnceAfterLeaderCrash(@TempDir Path directory) throws Exception {
         CommandRecordingReplica replicaOfB = new CommandRecordingReplica();
         CommandRecordingReplica replicaOfC = new CommandRecordingReplica();
         try (RaftMemberProcess a = members.startProcess("a", directory);

@@ -1,13 +1,13 @@
 package io.wgfabric.raft.scenario;
 
-import static io.wgfabric.raft.scenario.InvariantViolationError.ViolationType.DELETED_ENTRY;
-import static io.wgfabric.raft.scenario.InvariantViolationError.ViolationType.DIVERGED;
-import static io.wgfabric.raft.scenario.InvariantViolationError.ViolationType.HUNG_REQUEST;
-import static io.wgfabric.raft.scenario.InvariantViolationError.ViolationType.LOST_WRITE;
-import static io.wgfabric.raft.scenario.InvariantViolationError.ViolationType.NO_PROGRESS;
+import static io.wgfabric.raft.scenario.RaftInvariantChecker.ViolationType.DELETED_ENTRY;
+import static io.wgfabric.raft.scenario.RaftInvariantChecker.ViolationType.DIVERGED;
+import static io.wgfabric.raft.scenario.RaftInvariantChecker.ViolationType.LOST_WRITE;
+import static io.wgfabric.raft.scenario.RaftInvariantChecker.ViolationType.NO_PROGRESS;
 
 import io.wgfabric.raft.scenario.RaftScenarioNetwork.Envelope;
 import io.wgfabric.raft.scenario.RaftScenarioNetwork.MessageType;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,22 +17,17 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single-threaded Raft cluster in which the test controls all messages, disks and clocks. It works with any Raft
- * implementation, and a {@link RaftInvariantChecker} checks the invariants.
+ * A single-threaded Raft cluster in which the test controls all messages, disks and clocks. A
+ * {@link RaftInvariantChecker} checks the invariants.
  */
 final class RaftScenarioCluster implements AutoCloseable {
-
-    interface MemberFactory {
-        /** Starts a Raft member. If {@code voters} contains only {@code id}, the member bootstraps a cluster. */
-        RaftScenarioMember start(String id, Path directory, List<String> voters, RaftScenarioCluster cluster)
-                throws Exception;
-    }
 
     static final long TIMEOUT_MILLIS = 5000;
     private static final long TICK_MILLIS = 10;
@@ -43,21 +38,17 @@ final class RaftScenarioCluster implements AutoCloseable {
     private static final int MAX_ELECTION_ROUNDS = 8;
 
     private final Path directory;
-    private final MemberFactory memberFactory;
     private final RaftScenarioNetwork network = new RaftScenarioNetwork();
     private final RaftInvariantChecker checker = new RaftInvariantChecker();
     private final TreeMap<String, RaftScenarioMember> running = new TreeMap<>();
-    /** The voters that each member was configured with at its first start. */
-    private final Map<String, List<String>> initialVoters = new TreeMap<>();
 
     private final Map<String, Set<String>> crashedDisks = new TreeMap<>();
-    private final List<String> viewOrder = new ArrayList<>();
+    private final Set<String> memberIds = new TreeSet<>();
     private final Set<String> paused = new HashSet<>();
     private final TreeMap<String, List<String>> connected = new TreeMap<>();
 
-    RaftScenarioCluster(Path directory, MemberFactory memberFactory) {
+    RaftScenarioCluster(Path directory) {
         this.directory = directory;
-        this.memberFactory = memberFactory;
     }
 
     RaftScenarioNetwork network() {
@@ -78,7 +69,7 @@ final class RaftScenarioCluster implements AutoCloseable {
 
     /** Bootstraps the first member, waits until it is the leader, and adds the others as voters. */
     void bootstrap(String first, String... others) {
-        boot(first, List.of(first));
+        boot(first, true);
         runUntil(() -> member(first).isLeader());
         for (String other : others) {
             join(other);
@@ -87,7 +78,7 @@ final class RaftScenarioCluster implements AutoCloseable {
 
     /** Starts a member with an empty disk as a learner. */
     void start(String id) {
-        boot(id, List.copyOf(member(Objects.requireNonNull(leader())).voters()));
+        boot(id, false);
         advance(TICK_MILLIS);
     }
 
@@ -115,17 +106,14 @@ final class RaftScenarioCluster implements AutoCloseable {
         }
     }
 
-    private void boot(String id, List<String> voters) {
-        initialVoters.putIfAbsent(id, voters);
-        viewOrder.remove(id);
-        viewOrder.add(id);
+    private void boot(String id, boolean bootstrap) {
+        memberIds.add(id);
         crashedDisks.remove(id);
-        connected.values().removeIf(view -> view.contains(id)); // the restarted member is a new process
+        connected.values().removeIf(reachable -> reachable.contains(id)); // the restarted member is a new process
         network.dropInFlightTo(id);
         try {
-            running.put(
-                    id, memberFactory.start(id, directory(id), Objects.requireNonNull(initialVoters.get(id)), this));
-        } catch (Exception e) {
+            running.put(id, new RaftScenarioMember(id, directory(id), bootstrap, this));
+        } catch (IOException e) {
             throw new IllegalStateException("member " + id + " failed to start", e);
         }
     }
@@ -149,7 +137,7 @@ final class RaftScenarioCluster implements AutoCloseable {
     }
 
     void restart(String id) {
-        boot(id, List.of());
+        boot(id, false);
     }
 
     boolean isUp(String id) {
@@ -199,7 +187,7 @@ final class RaftScenarioCluster implements AutoCloseable {
     void isolate(String... group) {
         Set<String> inside = Set.of(group);
         for (String id : inside) {
-            for (String other : initialVoters.keySet()) {
+            for (String other : memberIds) {
                 if (!inside.contains(other)) {
                     network.cut(id, other);
                     network.cut(other, id);
@@ -213,10 +201,10 @@ final class RaftScenarioCluster implements AutoCloseable {
     }
 
     /** Tells each running member which members it can currently reach. */
-    private void updateViews() {
+    private void updateConnectivity() {
         for (String id : List.copyOf(running.keySet())) {
             List<String> reachable = new ArrayList<>();
-            for (String other : viewOrder) {
+            for (String other : memberIds) {
                 if (running.containsKey(other) && !paused.contains(other) && !network.isCut(id, other)) {
                     reachable.add(other);
                 }
@@ -234,7 +222,7 @@ final class RaftScenarioCluster implements AutoCloseable {
     /** Advances time on all running members. Also delivers all messages that the test does not hold back. */
     void advance(long millis) {
         for (long elapsed = 0; elapsed < millis; elapsed += TICK_MILLIS) {
-            updateViews();
+            updateConnectivity();
             for (String id : List.copyOf(running.keySet())) {
                 if (isUp(id) && !paused.contains(id)) {
                     runOn(id, member -> member.tick(TICK_MILLIS));
@@ -304,7 +292,6 @@ final class RaftScenarioCluster implements AutoCloseable {
 
     @Nullable String campaign(Runnable whileCollectingVotes, String... group) {
         List<String> electors = Arrays.asList(group);
-        moveToFrontOfView(group);
         List<String> present = electors.stream().filter(running::containsKey).toList();
         Map<String, Long> previousTerms = new TreeMap<>();
         present.forEach(
@@ -328,13 +315,6 @@ final class RaftScenarioCluster implements AutoCloseable {
             }
         }
         return null;
-    }
-
-    /** Moves the given members to the front of every JGroups membership list. A partition merge can do the same. */
-    void moveToFrontOfView(String... first) {
-        List<String> front = Arrays.asList(first);
-        viewOrder.removeAll(front);
-        viewOrder.addAll(0, front);
     }
 
     /** Returns the leader with the highest term, or null. */
@@ -430,12 +410,6 @@ final class RaftScenarioCluster implements AutoCloseable {
     void expectReplicating(String id) {
         if (member(id).appliedCommands().isEmpty()) {
             checker.report(NO_PROGRESS, "member " + id + " has not applied any command");
-        }
-    }
-
-    void expectDone(ScenarioClientRequest request) {
-        if (!request.isDone()) {
-            checker.report(HUNG_REQUEST, request.toString());
         }
     }
 

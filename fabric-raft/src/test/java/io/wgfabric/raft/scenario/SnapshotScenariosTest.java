@@ -13,7 +13,7 @@ class SnapshotScenariosTest extends RaftScenarioTestBase {
      * the preceding entry, the leader must send a snapshot instead of guessing.
      */
     @Test
-    void s11_leaderCompactionDoesNotTruncateFollowerLog() {
+    void leaderCompactionDoesNotTruncateFollowerLog() {
         cluster.bootstrap("A", "B", "C");
         cluster.hold(ANY, "A", MessageType.RESPONSE);
         ScenarioClientRequest one = cluster.propose("A", "one");
@@ -37,7 +37,7 @@ class SnapshotScenariosTest extends RaftScenarioTestBase {
     }
 
     @Test
-    void s12_delayedDuplicateSnapshotDoesNotRollBackState() {
+    void delayedDuplicateSnapshotDoesNotRollBackState() {
         cluster.bootstrap("A", "B", "C");
         cluster.isolate("B");
         cluster.advance(100);
@@ -66,7 +66,7 @@ class SnapshotScenariosTest extends RaftScenarioTestBase {
      * the snapshot takes precedence (section 5.1).
      */
     @Test
-    void s13_snapshotInstallIsAtomicAcrossCrashes() {
+    void snapshotInstallIsAtomicAcrossCrashes() {
         int operation = 0;
         boolean crashed = true;
         for (; crashed && operation < 40; operation++) {
@@ -91,7 +91,7 @@ class SnapshotScenariosTest extends RaftScenarioTestBase {
     }
 
     @Test
-    void t02_entriesAfterInstalledSnapshotSurviveRestart() {
+    void entriesAfterInstalledSnapshotSurviveRestart() {
         cluster.bootstrap("A");
         cluster.write("one");
         cluster.write("two");

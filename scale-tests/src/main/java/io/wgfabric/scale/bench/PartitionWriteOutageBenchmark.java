@@ -20,8 +20,8 @@ import java.util.stream.IntStream;
  * Measures how long writes are unavailable when one member is silently partitioned from the network. All its packets
  * are dropped and no connection is closed. Compares the fabric's Raft log with etcd at its default timings (100 ms
  * heartbeat, 1000 ms election timeout). Each cluster has a {@link WriteAvailabilityProbeMain}, and both lose a member
- * at the same moment. The partition heals once JGroups has detected it, which is when connections are closed, and both
- * clusters accept writes again.
+ * at the same moment. The partition heals once the other members have closed their connections and both clusters
+ * accept writes again.
  */
 public final class PartitionWriteOutageBenchmark {
     /** How long writes must keep succeeding for a cluster to count as stable. It spans a burst of writes. */
@@ -29,11 +29,10 @@ public final class PartitionWriteOutageBenchmark {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** The role of the member to isolate. Since etcd has no coordinator, any follower takes that role. */
+    /** The role of the member to isolate. */
     private enum IsolatedMemberRole {
         LEADER("leader"),
-        COORDINATOR("follower (JGroups coordinator)"),
-        OTHER_FOLLOWER("other follower");
+        FOLLOWER("follower");
 
         private final String label;
 
@@ -43,39 +42,7 @@ public final class PartitionWriteOutageBenchmark {
 
         int select(NamespaceBenchmarkCluster cluster) {
             int leader = cluster.leader();
-            int coordinator = coordinator(cluster);
-            while (this != LEADER && coordinator == leader) {
-                leader = replaceLeader(cluster, leader);
-                coordinator = coordinator(cluster);
-            }
-            int leaderIndex = leader;
-            int coordinatorIndex = coordinator;
-            return switch (this) {
-                case LEADER -> leader;
-                case COORDINATOR -> coordinator >= 0 ? coordinator : (leader + 1) % cluster.size();
-                case OTHER_FOLLOWER ->
-                    IntStream.range(0, cluster.size())
-                            .filter(i -> i != leaderIndex && i != coordinatorIndex)
-                            .findFirst()
-                            .orElseThrow();
-            };
-        }
-
-        /** Returns the index of the JGroups coordinator, or a negative value if there is none. */
-        private static int coordinator(NamespaceBenchmarkCluster cluster) {
-            return cluster.probeLog().status(0).coordinator().charAt(0) - 'a';
-        }
-
-        /** Forces a leader change by pausing the leader. The pause is too short for the JGroups failure detector. */
-        private static int replaceLeader(NamespaceBenchmarkCluster cluster, int leader) {
-            long term = cluster.probeLog().highestTerm();
-            cluster.node(leader).pause();
-            try {
-                Await.until("a new election to start", () -> cluster.probeLog().highestTerm() > term);
-            } finally {
-                cluster.node(leader).unpause();
-            }
-            return cluster.leader();
+            return this == LEADER ? leader : (leader + 1) % cluster.size();
         }
     }
 

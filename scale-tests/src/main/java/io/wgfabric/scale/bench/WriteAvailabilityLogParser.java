@@ -9,17 +9,10 @@ import java.util.List;
 
 /** Incrementally parses the output file of a {@link WriteAvailabilityProbeMain}. Not thread-safe. */
 final class WriteAvailabilityLogParser {
-    /** The Raft status that a member last reported. {@code connected} is the size of its JGroups view. */
+    /** The Raft status that a member last reported. {@code connected} counts the members that it can reach. */
     record MemberStatus(
-            long nanos,
-            String role,
-            String leader,
-            long term,
-            int voters,
-            long appliedIndex,
-            int connected,
-            String coordinator) {
-        static final MemberStatus UNKNOWN = new MemberStatus(0, "-", "-", 0, 0, 0, 0, "-");
+            long nanos, String role, String leader, long term, int voters, long appliedIndex, int connected) {
+        static final MemberStatus UNKNOWN = new MemberStatus(0, "-", "-", 0, 0, 0, 0);
     }
 
     private final Path file;
@@ -69,8 +62,7 @@ final class WriteAvailabilityLogParser {
             int voters = Integer.parseInt(fields[6]);
             long applied = Long.parseLong(fields[7]);
             int connected = Integer.parseInt(fields[8]);
-            statuses.set(
-                    member, new MemberStatus(nanos, fields[3], fields[4], term, voters, applied, connected, fields[9]));
+            statuses.set(member, new MemberStatus(nanos, fields[3], fields[4], term, voters, applied, connected));
         }
     }
 

@@ -205,7 +205,7 @@ public final class WriteAvailabilityProbeMain {
             names.put(self, name);
             String role = status.getLeader() == self ? "leader" : "follower";
             String leader = names.getOrDefault(status.getLeader(), "-");
-            return "%s %s %s %s %s %s -"
+            return "%s %s %s %s %s %s"
                     .formatted(
                             role, leader, status.getRaftTerm(), clusterSize, status.getRaftAppliedIndex(), clusterSize);
         }

@@ -19,7 +19,7 @@ final class ChaosScenarios {
     private static final int SMALL_CLUSTER_SIZE = 3;
     private static final Duration BLACKHOLE_DURATION = Duration.ofSeconds(8);
 
-    /** How long a host stays isolated. Well beyond the 6 s after which JGroups closes the host's connections. */
+    /** How long a host stays isolated. Well beyond the time after which the others close its connections. */
     private static final Duration ISOLATION_DURATION = Duration.ofSeconds(14);
 
     /**

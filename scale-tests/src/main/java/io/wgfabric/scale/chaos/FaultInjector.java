@@ -25,7 +25,7 @@ final class FaultInjector {
             : List.of(Duration.ofSeconds(20), Duration.ofSeconds(61));
 
     /**
-     * The minimum duration of a long network fault. It is well beyond the 6 s after which JGroups suspects a member.
+     * The minimum duration of a long network fault. It is well beyond the time needed to detect a dead member.
      */
     private static final int LONG_FAULT_MIN_MILLIS = 12_000;
 

@@ -8,8 +8,6 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.jgroups.View;
-import org.jgroups.util.NameCache;
 
 /** Runs one member of this project's Raft log for benchmarks, with mutual TLS and a counter as state machine. */
 public final class RaftBenchmarkNodeMain {
@@ -78,11 +76,9 @@ public final class RaftBenchmarkNodeMain {
         public String status() {
             RaftMemberStatus status = log.status();
             String leader = status.leader() == null ? "-" : status.leader();
-            View view = log.channel().getView();
-            String coordinator = view == null ? "-" : NameCache.get(view.getCoord());
             return status.role().name().toLowerCase(Locale.ROOT) + " " + leader + " " + status.term() + " "
                     + status.voters().size() + " " + status.appliedIndex() + " "
-                    + status.connected().size() + " " + coordinator;
+                    + status.connected().size();
         }
 
         @Override
