@@ -37,6 +37,7 @@
     <module>fabric-api</module>
     <module>fabric-core</module>
     <module>fabric-raft</module>
+    <module>fabric-jgroups</module>
     <module>fabric-agent</module>
     <module>fabric-test</module>
     <module>fabric-manager</module>
@@ -130,6 +131,11 @@
       <dependency>
         <groupId>io.wgfabric</groupId>
         <artifactId>fabric-raft</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-jgroups</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

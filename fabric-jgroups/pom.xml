@@ -1,0 +1,48 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.wgfabric</groupId>
+    <artifactId>wireguard-fabric</artifactId>
+    <version>0.2.0</version>
+  </parent>
+
+  <artifactId>fabric-jgroups</artifactId>
+  <name>WireGuard Fabric jgroups-raft Engine</name>
+  <description>The replicated log on jgroups-raft, with a fixed list of members.</description>
+
+  <properties>
+    <module.name>io.wgfabric.jgroups</module.name>
+    <fabric.test.fixtures>${project.basedir}/../fabric-core/src/testFixtures</fabric.test.fixtures>
+    <fabric.test.forks>3</fabric.test.forks>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.jgroups</groupId>
+      <artifactId>jgroups</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.jgroups</groupId>
+      <artifactId>jgroups-raft</artifactId>
+    </dependency>
+    <!-- Unused, but the module descriptor of jgroups-raft requires it although its POM marks it optional. -->
+    <dependency>
+      <groupId>io.mashona</groupId>
+      <artifactId>mashona-logwriting</artifactId>
+      <version>${mashona.version}</version>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>
