@@ -19,6 +19,7 @@ import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.cli.support.PassphraseOptions;
 import io.wgfabric.core.TokenIssuer.IssuedToken;
+import io.wgfabric.core.replica.ReplicaDivergedException;
 import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
@@ -132,7 +133,9 @@ final class ServerCommand {
             if (removed) {
                 printError(err, "this manager was removed from the cluster; its data directory can no longer be used");
             } else if (failure != null) {
-                String remedy = "; check the disk and the log above, then run 'fabric server run'";
+                String remedy = failure instanceof ReplicaDivergedException
+                        ? ""
+                        : "; check the disk and the log above, then run 'fabric server run'";
                 printError(err, "this manager stopped: " + ErrorMessageFormatter.oneLine(failure) + remedy);
             }
             removeHook(shutdownHook);

@@ -63,7 +63,7 @@ public final class EmbeddedFabric implements AutoCloseable {
         SecretCipher sealer = new SecretCipher(sealingKey.toArray());
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
-        NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
+        NetmapPublisher netmaps = NetmapPublisher.of(fabric, keyring);
         RejectedRequestAuditor rejections = new RejectedRequestAuditor();
         NodeJoinService admission = new NodeJoinService(
                 fabric, keyring, netmaps, rejections, view -> sealingKey, fabric.clock(), node -> false);

@@ -7,6 +7,7 @@ import io.wgfabric.core.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.PublishedNetmap;
+import io.wgfabric.core.replica.FabricStateReplica;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,6 +31,14 @@ public final class NetmapPublisher {
 
     public NetmapPublisher(Supplier<NetmapSigner> signers) {
         this.signers = signers;
+    }
+
+    /** Returns a publisher that serves netmaps only while the replica is consistent with the other replicas. */
+    public static NetmapPublisher of(FabricStateReplica replica, ClusterKeyring keyring) {
+        return new NetmapPublisher(() -> {
+            replica.requireConsistent();
+            return keyring.signer();
+        });
     }
 
     /**

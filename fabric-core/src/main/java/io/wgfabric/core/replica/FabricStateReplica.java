@@ -53,11 +53,15 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link Fabric} backed by a {@link ReplicatedLog}. It encodes commands, applies committed entries to an immutable
  * {@link FabricState} and notifies watchers. Thread-safe.
+ *
+ * <p>Replicas compare their histories once per second. One that a majority contradicts halts with a
+ * {@link ReplicaDivergedException}; see {@link #requireConsistent}.
  */
 public final class FabricStateReplica implements Fabric {
     /** The timeout for commands and linearizable reads. A command that times out may still take effect. */
@@ -71,6 +75,7 @@ public final class FabricStateReplica implements Fabric {
 
     private final ReplicatedLog log;
     private final ClusterClock clock;
+    private final DivergenceDetector divergenceDetector;
     private final int supportedLevel;
     private final List<Consumer<FabricStateView>> watchers = new CopyOnWriteArrayList<>();
     private final ScheduledExecutorService notifier;
@@ -95,6 +100,10 @@ public final class FabricStateReplica implements Fabric {
     private volatile FabricState state = FabricState.empty();
     private volatile @Nullable FabricState checkpoint;
     private volatile @Nullable Throwable haltCause;
+
+    /** The reason why this replica's state cannot be trusted, or null. */
+    private volatile @Nullable String inconsistency;
+
     private volatile @Nullable Authorizer authorizer;
     private volatile boolean closed;
     private volatile BiConsumer<String, byte[]> datagramListener = (sender, datagram) -> {};
@@ -102,6 +111,7 @@ public final class FabricStateReplica implements Fabric {
     private FabricStateReplica(ReplicatedLog log, InstantSource clock, int supportedLevel) {
         this.log = log;
         this.clock = new ClusterClock(clock, new MonotonicClock(clock), log);
+        this.divergenceDetector = new DivergenceDetector(log::broadcast);
         this.supportedLevel = supportedLevel;
         notifier = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-watch"));
         int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
@@ -140,7 +150,7 @@ public final class FabricStateReplica implements Fabric {
         log.onBroadcast(fabric::dispatchDatagram);
         log.start(fabric.new StateApplier());
         var unused = fabric.notifier.scheduleWithFixedDelay(
-                fabric::broadcastTime, 0, ClusterClock.BROADCAST_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+                fabric::tick, 0, ClusterClock.BROADCAST_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         return fabric;
     }
 
@@ -154,23 +164,111 @@ public final class FabricStateReplica implements Fabric {
         return clock.clusterTime().filter(stateTime::isBefore).orElse(stateTime);
     }
 
-    /** Sets the listener for datagrams from other managers. It must not block. Clock readings are filtered out. */
+    /** Sets the listener for datagrams from other managers. It must not block. Clock readings and fingerprints are filtered out. */
     public void onDatagram(BiConsumer<String, byte[]> listener) {
         datagramListener = listener;
     }
 
     private void dispatchDatagram(String sender, byte[] datagram) {
-        if (!clock.receive(sender, datagram)) {
+        if (!clock.receive(sender, datagram) && !divergenceDetector.receive(sender, datagram)) {
             datagramListener.accept(sender, datagram);
         }
     }
 
-    private void broadcastTime() {
+    private void tick() {
         try {
+            compareWithOtherReplicas();
             clock.broadcastTime();
         } catch (RuntimeException e) {
-            LOGGER.log(Level.DEBUG, "Failed to send the time to the other managers for clock comparison; retrying", e);
+            LOGGER.log(Level.DEBUG, "Failed to exchange fingerprints and time with the other managers; retrying", e);
         }
+    }
+
+    /** Runs one divergence check and acts on its verdict. */
+    void compareWithOtherReplicas() {
+        synchronized (divergenceDetector) {
+            if (haltCause != null) {
+                return;
+            }
+            DivergenceDetector.Result result = divergenceDetector.check(state, log.status());
+            switch (result.verdict()) {
+                case CONSISTENT -> resume();
+                case DISPUTED -> suspend(describe(result));
+                case DIVERGED -> haltDiverged(describe(result));
+            }
+        }
+    }
+
+    private static String describe(DivergenceDetector.Result result) {
+        return result.conflicts().entrySet().stream()
+                .map(conflict -> conflict.getKey() + " at revision " + conflict.getValue())
+                .collect(Collectors.joining(", "));
+    }
+
+    private void resume() {
+        if (inconsistency != null) {
+            inconsistency = null;
+            LOGGER.log(Level.INFO, "Serving again: the conflict with the other replicas has ended");
+        }
+    }
+
+    private void suspend(String conflicts) {
+        boolean wasServing = inconsistency == null;
+        inconsistency = "this replica's state conflicts with that of " + conflicts + ", and no majority confirms"
+                + " either; start the missing managers, or stop the faulty one and replace it (see docs/RUNBOOK.md)";
+        if (wasServing) {
+            LOGGER.log(Level.ERROR, "Not serving: " + inconsistency);
+            changeWaiters.forEach(workers::execute);
+        }
+    }
+
+    private void haltDiverged(String conflicts) {
+        String message = "this replica has diverged: its state conflicts with that of a majority (" + conflicts
+                + "); move its data directory aside and join it to the cluster again (see docs/RUNBOOK.md)";
+        inconsistency = message;
+        halt(new ReplicaDivergedException(message));
+        changeWaiters.forEach(workers::execute);
+        log.close();
+    }
+
+    private void halt(Throwable cause) {
+        haltCause = cause;
+        LOGGER.log(Level.ERROR, "Replica halted: " + cause.getMessage(), cause);
+    }
+
+    /** Returns false if this replica has diverged, or conflicts with another one and no majority confirms either. */
+    public boolean isConsistent() {
+        return inconsistency == null;
+    }
+
+    /**
+     * Fails unless this replica {@linkplain #isConsistent is consistent}. Commands, linearizable reads and
+     * {@link #changesAfter} check this themselves; {@link #view} does not, so that the state can still be inspected.
+     *
+     * @throws ReplicatedLogException with the conflicting members and the remedy
+     */
+    public void requireConsistent() {
+        String reason = inconsistency;
+        if (reason != null) {
+            throw ReplicatedLogException.noQuorum(reason);
+        }
+    }
+
+    private CompletionStage<byte[]> append(byte[] entry) {
+        requireConsistent();
+        return log.append(entry, TIMEOUT).thenApply(outcome -> {
+            String reason = inconsistency;
+            if (reason != null) {
+                throw new ReplicatedLogException(ReplicatedLogException.Outcome.UNKNOWN, reason);
+            }
+            return outcome;
+        });
+    }
+
+    private CompletionStage<Void> barrier() {
+        return CompletableFuture.runAsync(this::requireConsistent, Runnable::run)
+                .thenCompose(ignored -> log.barrier(TIMEOUT))
+                .thenRun(this::requireConsistent);
     }
 
     public ReplicatedLog log() {
@@ -256,7 +354,7 @@ public final class FabricStateReplica implements Fabric {
             return CompletableFuture.failedFuture(notApplied("cannot evaluate the command: " + e.getMessage(), e));
         }
         return CompletableFuture.completedFuture(bytes)
-                .thenComposeAsync(entry -> log.append(entry, TIMEOUT), appendExecutor)
+                .thenComposeAsync(this::append, appendExecutor)
                 .thenApply(StateCodec::decodeOutcome);
     }
 
@@ -304,7 +402,7 @@ public final class FabricStateReplica implements Fabric {
 
     /** Evaluates a command against the up-to-date state without appending it to the log. */
     public CompletionStage<CommandOutcome> dryRun(Actor actor, RequestId request, Command command) {
-        return log.barrier(TIMEOUT)
+        return barrier()
                 .thenApply(ignored -> OfflineStateLoader.applyCommand(state, encode(actor, request, command))
                         .outcome());
     }
@@ -339,7 +437,7 @@ public final class FabricStateReplica implements Fabric {
 
     private CompletionStage<Optional<CommandOutcome>> findOutcome(Actor actor, RequestId request) {
         IdempotencyTable.RequestKey key = new IdempotencyTable.RequestKey(actor.kind(), actor.id(), request);
-        return log.barrier(TIMEOUT)
+        return barrier()
                 .thenApply(ignored ->
                         Optional.ofNullable(state.requests().find(key)).map(IdempotencyTable.StoredOutcome::outcome));
     }
@@ -351,18 +449,23 @@ public final class FabricStateReplica implements Fabric {
 
     @Override
     public CompletionStage<FabricStateView> freshView() {
-        return log.barrier(TIMEOUT).thenApply(ignored -> view());
+        return barrier().thenApply(ignored -> view());
     }
 
     /** Returns the complete cluster state after a quorum has confirmed that it is current. Used for backups. */
     public CompletionStage<FabricState> freshState() {
-        return log.barrier(TIMEOUT).thenApply(ignored -> state);
+        return barrier().thenApply(ignored -> state);
     }
 
     @Override
     public CompletableFuture<EventBatch> changesAfter(AuditLogCursor cursor) {
         CompletableFuture<EventBatch> changes = new CompletableFuture<>();
         Runnable poll = () -> {
+            String reason = inconsistency;
+            if (reason != null) {
+                changes.completeExceptionally(ReplicatedLogException.noQuorum(reason));
+                return;
+            }
             ChangeFeed.after(state, cursor).ifPresent(changes::complete);
             if (closed) {
                 changes.completeExceptionally(new UnavailableException("fabric is closed", false, null));
@@ -464,8 +567,7 @@ public final class FabricStateReplica implements Fabric {
 
         @Override
         public void onHalt(Throwable cause) {
-            haltCause = cause;
-            LOGGER.log(Level.ERROR, "Replica halted: " + cause.getMessage(), cause);
+            halt(cause);
         }
     }
 }

@@ -360,6 +360,9 @@ public final class NetmapUpdateSender implements AutoCloseable {
         if (context.fabric().haltCause() != null) {
             return "this manager stopped applying cluster updates after a fatal error; try another manager";
         }
+        if (!context.fabric().isConsistent()) {
+            return "this manager's state conflicts with another manager's; try another manager";
+        }
         long now = System.nanoTime();
         if (context.fabric().log().status().leader() != null) {
             leaderSeenNanos = now;

@@ -270,6 +270,9 @@ final class StatusResource {
     }
 
     void readiness(RestExchange exchange) {
+        if (!context.fabric().isConsistent()) {
+            throw unavailable("state conflicts with another manager's; see the manager's log for details");
+        }
         boolean ok = context.fabric().haltCause() == null
                 && logStatus().leader() != null
                 && context.fabric().view().node(context.self()).isPresent();

@@ -162,7 +162,7 @@ public final class ManagerServer implements AutoCloseable {
                 new SealingKeyUpdater(keyFile, node.identity().node());
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, sealingKeyUpdater::sealerFor, environment.certificateLifetime());
-        NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
+        NetmapPublisher netmaps = NetmapPublisher.of(fabric, keyring);
         RejectedRequestAuditor refusals = new RejectedRequestAuditor();
         NodePresenceTracker presence = new NodePresenceTracker(new MonotonicClock(environment.clock()));
         fabric.onDatagram(presence::onGossip);

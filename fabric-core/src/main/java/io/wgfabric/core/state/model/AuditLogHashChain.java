@@ -2,11 +2,14 @@ package io.wgfabric.core.state.model;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Revision;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import org.pcollections.TreePMap;
 
 /** A hash chain of the most recent audit log entries. They are keyed by entry number. Immutable. */
@@ -43,6 +46,25 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
             newEntries = newEntries.minus(oldest.getKey());
         }
         return new AuditLogHashChain(newEntries, number, hash);
+    }
+
+    /** Returns the value that {@link #lastHash} had at a revision, or empty if that entry has been evicted. */
+    public Optional<Bytes> hashAt(Revision revision) {
+        long evicted = count - entries.size();
+        // Binary search for the last entry at or before the revision. Entry numbers are consecutive.
+        long low = evicted;
+        long high = count;
+        while (low < high) {
+            long middle = (low + high + 1) >>> 1;
+            if (revision.isBefore(Objects.requireNonNull(entries.get(middle)).revision())) {
+                high = middle - 1;
+            } else {
+                low = middle;
+            }
+        }
+        return low == 0
+                ? Optional.of(INITIAL_HASH)
+                : Optional.ofNullable(entries.get(low)).map(AuditEntry::hash);
     }
 
     /** Returns whether an entry's hash matches its fields and the previous hash. */
