@@ -690,12 +690,16 @@
                   <include>io.wgfabric.core.EmbeddedFabric*</include>
                   <include>io.wgfabric.core.Tenant*</include>
                   <include>io.wgfabric.core.TokenIssuer*</include>
+                  <include>io.wgfabric.core.Ipam*</include>
+                  <include>io.wgfabric.core.Config*</include>
+                  <include>io.wgfabric.core.NodeConfig*</include>
                   <include>io.wgfabric.core.AuditVerifier*</include>
                   <include>io.wgfabric.core.codec.Jackson2Module*</include>
                   <include>io.wgfabric.core.codec.Jackson3Module*</include>
                 </includes>
                 <excludes>
                   <exclude>io.wgfabric.manager.client.FabricClient#using(io.wgfabric.agent.client.ControlPlaneClient)</exclude>
+                  <exclude>io.wgfabric.core.TokenIssuer#TokenIssuer(io.wgfabric.core.replica.FabricStateReplica,io.wgfabric.core.manager.ClusterKeyring)</exclude>
                 </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <ignoreMissingClasses>true</ignoreMissingClasses>

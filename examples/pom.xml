@@ -30,7 +30,6 @@
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-test</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>

@@ -40,6 +40,10 @@ class EmbeddingGuideTest {
      */
     private static final Set<String> UNPUBLISHED_MODULES = Set.of("fabric-bom", "dist", "examples", "scale-tests");
 
+    /** The examples that the guide quotes, in its order. */
+    private static final List<Class<?>> API_EXAMPLES =
+            List.of(TokenExample.class, IpamExample.class, ConfigExample.class);
+
     private static List<String> codeBlocks(String document, String language) throws IOException {
         return findAll(Pattern.compile("(?s)```" + language + "\n(.*?)```"), Files.readString(ROOT.resolve(document)));
     }
@@ -62,8 +66,9 @@ class EmbeddingGuideTest {
         }
         assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)));
         String classPath = directory + ":" + System.getProperty("java.class.path");
-        List<String> outputs = Stream.of("Tour", "Yesterday")
-                .map(name -> run(classPath, "shop." + name))
+        List<String> outputs = Stream.concat(
+                        API_EXAMPLES.stream().map(Class::getName), Stream.of("shop.Tour", "shop.Yesterday"))
+                .map(name -> run(classPath, name))
                 .toList();
         assertEquals(codeBlocks("docs/EMBEDDING.md", "text"), outputs);
     }
@@ -76,6 +81,17 @@ class EmbeddingGuideTest {
         ExternalCommandRunner.Result result = ExternalCommandRunner.run(PROGRAM_TIMEOUT, Map.of(), command);
         assertTrue(result.ok(), result.err());
         return result.out();
+    }
+
+    @Test
+    void guideQuotesApiExamples() throws IOException {
+        String guide = String.join("", codeBlocks("docs/EMBEDDING.md", "java"));
+        for (Class<?> example : API_EXAMPLES) {
+            String source =
+                    Files.readString(Path.of("src/main/java", example.getName().replace('.', '/') + ".java"));
+            String main = source.substring(source.indexOf("    public static void main"));
+            assertTrue(guide.contains(main), main);
+        }
     }
 
     @Test

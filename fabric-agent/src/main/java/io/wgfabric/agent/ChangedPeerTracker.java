@@ -6,6 +6,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.peering.Reachability;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -151,7 +152,7 @@ final class ChangedPeerTracker {
         // Initial handshakes are rate-limited across all peers, so initiating one requires a full pass.
         if (removed.stream().anyMatch(member -> affectsOthers(member, self))
                 || changed.stream()
-                        .anyMatch(member -> affectsOthers(member, self) || PathSelector.initiates(self, member))) {
+                        .anyMatch(member -> affectsOthers(member, self) || Reachability.initiates(self, member))) {
             return null;
         }
         changed.forEach(member -> selected.add(member.id()));

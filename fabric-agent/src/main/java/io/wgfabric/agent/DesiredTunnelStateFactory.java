@@ -3,9 +3,7 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.dns.DnsServer;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.firewall.PacketFilter;
-import io.wgfabric.agent.paths.EndpointCandidate;
 import io.wgfabric.agent.paths.PathSelector;
-import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.paths.PeerPathChangeNotifier;
 import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.DesiredPeer;
@@ -26,16 +24,18 @@ import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.peering.EndpointCandidate;
+import io.wgfabric.core.peering.PeerPath;
+import io.wgfabric.core.peering.RelaySelector;
+import io.wgfabric.core.peering.RoutePlan;
 import io.wgfabric.core.state.TenantIsolationHandler;
 import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -56,12 +56,7 @@ final class DesiredTunnelStateFactory {
             int mtu,
             Collection<Prefix> attached,
             @Nullable NodeId exit,
-            Function<PeerPair, @Nullable PresharedKey> psk) {
-
-        boolean isAttached(Prefix route) {
-            return attached.stream().anyMatch(subnet -> subnet.contains(route));
-        }
-    }
+            Function<PeerPair, @Nullable PresharedKey> psk) {}
 
     /** Returns the desired WireGuard state at startup. No path to a peer has been probed at that point. */
     static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys) {
@@ -79,18 +74,12 @@ final class DesiredTunnelStateFactory {
 
     static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys, LocalContext context) {
         boolean spare = preparesSpare(self) || netmap.members().stream().anyMatch(Member::usesSpare);
-        Map<NodeId, Set<Prefix>> allowedIps = allowedIpsByPeer(netmap, self, context);
-        List<Prefix> routed = new ArrayList<>(netmap.pools());
-        routed.addAll(routesViaHub(netmap, self, context));
-        netmap.devices().stream()
-                .filter(device -> !self.id().equals(device.gateway()))
-                .forEach(device -> routed.addAll(withoutAttached(routes(device), context)));
+        RoutePlan routes =
+                new RoutePlan(netmap, self, context.paths(), context.hub(), context.attached(), context.exit());
+        Map<NodeId, Set<Prefix>> allowedIps = routes.allowedIpsByPeer();
         List<DesiredPeer> peers = new ArrayList<>();
         for (Member member : netmap.members()) {
             PeerPath path = context.paths().get(member.id());
-            if (path != null) {
-                routed.addAll(routesVia(member, path, context));
-            }
             PeerPath.Direct direct =
                     path instanceof PeerPath.Relayed relayed ? relayed.attempt() : (PeerPath.Direct) path;
             if (direct != null) {
@@ -100,82 +89,23 @@ final class DesiredTunnelStateFactory {
         }
         return new DesiredWireGuardState(
                 self.addresses(),
-                routed,
+                routes.routedPrefixes(),
                 context.mtu(),
                 slotKey(self, keys, InterfaceSlot.MAIN),
                 spare ? slotKey(self, keys, InterfaceSlot.SPARE) : null,
                 peers);
     }
 
-    /**
-     * Returns the WireGuard allowed IPs of each peer. These are its own addresses and subnet routes if it is direct,
-     * plus those of the nodes and devices that it forwards for. A spoke's hub also gets the pools and the subnet routes
-     * of other spokes.
-     */
-    private static Map<NodeId, Set<Prefix>> allowedIpsByPeer(Netmap netmap, Member self, LocalContext context) {
-        Map<NodeId, Set<Prefix>> allowedIps = new HashMap<>();
-        if (context.hub() != null) {
-            Set<Prefix> prefixes = allowedIps.computeIfAbsent(context.hub(), id -> new TreeSet<>());
-            prefixes.addAll(netmap.pools());
-            prefixes.addAll(routesViaHub(netmap, self, context));
-        }
-        for (Member member : netmap.members()) {
-            PeerPath path = context.paths().get(member.id());
-            if (path == null) {
-                continue;
-            }
-            NodeId nextHop = path instanceof PeerPath.Relayed relayed ? relayed.via() : member.id();
-            Set<Prefix> prefixes = allowedIps.computeIfAbsent(nextHop, id -> new TreeSet<>());
-            prefixes.addAll(routesVia(member, path, context));
-            if (context.hub() == null || member.isHub()) {
-                member.addresses().forEach(address -> prefixes.add(address.toPrefix()));
-            }
-        }
-        for (Member device : netmap.devices()) {
-            NodeId gateway = device.gateway();
-            PeerPath path = gateway == null ? null : context.paths().get(gateway);
-            if (path != null) {
-                Set<Prefix> prefixes = allowedIps.computeIfAbsent(
-                        path instanceof PeerPath.Relayed relayed ? relayed.via() : gateway, id -> new TreeSet<>());
-                device.addresses().forEach(address -> prefixes.add(address.toPrefix()));
-                prefixes.addAll(withoutAttached(routes(device), context));
-            }
-        }
-        return allowedIps;
-    }
-
-    private static List<Prefix> withoutAttached(List<Prefix> networks, LocalContext context) {
-        return networks.stream().filter(network -> !context.isAttached(network)).toList();
-    }
-
-    /**
-     * Returns the subnet routes that are reached through a node. Only the selected exit node gets the default route,
-     * and only on a direct path, because a relay has its own.
-     */
-    private static List<Prefix> routesVia(Member member, PeerPath path, LocalContext context) {
-        boolean useAsExit = member.id().equals(context.exit()) && path instanceof PeerPath.Direct;
-        return routes(member).stream()
-                .filter(route -> route.length() == 0 ? useAsExit : !context.isAttached(route))
-                .toList();
-    }
-
-    /** Returns the subnet routes that this node reaches through its hub. They belong to other spokes. */
-    private static List<Prefix> routesViaHub(Netmap netmap, Member self, LocalContext context) {
-        return netmap.routesViaHubs().stream()
-                .filter(route -> !routes(self).contains(route) && !context.isAttached(route))
-                .toList();
-    }
-
     static ForwardingConfigurator.Config forwarding(Netmap netmap, Member self) {
-        boolean relays = PathSelector.canRelay(self) || self.isGateway();
+        boolean relays = RelaySelector.canRelay(self) || self.isGateway();
         List<Prefix> relayedRoutes = relays ? subnetsOfOthers(netmap, self) : List.of();
-        return new ForwardingConfigurator.Config(relays, netmap.pools(), routes(self), relayedRoutes);
+        return new ForwardingConfigurator.Config(relays, netmap.pools(), self.subnetRoutes(), relayedRoutes);
     }
 
     private static List<Prefix> subnetsOfOthers(Netmap netmap, Member self) {
         return netmap.members().stream()
                 .filter(member -> !member.id().equals(self.id()))
-                .flatMap(member -> routes(member).stream())
+                .flatMap(member -> member.subnetRoutes().stream())
                 .filter(network -> network.length() > 0)
                 .toList();
     }
@@ -189,7 +119,7 @@ final class DesiredTunnelStateFactory {
         List<Prefix> transit = new ArrayList<>(netmap.pools());
         transit.addAll(netmap.routesViaHubs());
         transit.addAll(subnetsOfOthers(netmap, self));
-        List<Prefix> subnets = new ArrayList<>(routes(self));
+        List<Prefix> subnets = new ArrayList<>(self.subnetRoutes());
         subnets.removeIf(network -> network.length() == 0);
         GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
         if (gateways != null) {
@@ -220,11 +150,7 @@ final class DesiredTunnelStateFactory {
     }
 
     static boolean isExitNode(Member member) {
-        return routes(member).stream().anyMatch(network -> network.length() == 0);
-    }
-
-    static List<Prefix> routes(Member member) {
-        return member.routes() == null ? List.of() : member.routes();
+        return member.subnetRoutes().stream().anyMatch(network -> network.length() == 0);
     }
 
     /** Returns the private key and listen port for one of this node's two WireGuard interfaces. */

@@ -70,7 +70,7 @@ final class RouteConfigFactory {
         }
         Stream<Prefix> deviceRoutes = netmap.devices().stream()
                 .filter(device -> self.id().equals(device.gateway()))
-                .flatMap(device -> DesiredTunnelStateFactory.routes(device).stream());
+                .flatMap(device -> device.subnetRoutes().stream());
         List<Prefix> remoteSubnets = Stream.concat(desired.pools().stream(), deviceRoutes)
                 .filter(network -> network.length() > 0 && !netmap.pools().contains(network))
                 .toList();
@@ -78,7 +78,7 @@ final class RouteConfigFactory {
                 desired.addresses(),
                 netmap.pools(),
                 remoteSubnets,
-                DesiredTunnelStateFactory.routes(self).stream()
+                self.subnetRoutes().stream()
                         .filter(network -> network.length() > 0)
                         .toList(),
                 physicalNetworks,

@@ -14,8 +14,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.DesiredTunnelStateFactory.LocalContext;
 import io.wgfabric.agent.firewall.ForwardingConfigurator.Config;
-import io.wgfabric.agent.paths.PathSelector;
-import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.wireguard.DesiredPeer;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.PresharedKey;
@@ -34,6 +32,9 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.peering.PeerPath;
+import io.wgfabric.core.peering.Reachability;
+import io.wgfabric.core.peering.StaticPeer;
 import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -109,6 +110,34 @@ class DesiredTunnelStateFactoryTest {
         return desired(ownKeys, self(ownPhase), other(peerPhase)).peers().get(0);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void staticPeersHaveTheAllowedIpsOfAStartingAgent(Topology topology) {
+        List<Member> members = List.of(
+                self(null),
+                hub(),
+                node(
+                        3,
+                        "router",
+                        NodeRole.PEER,
+                        WireGuardKeys.generate().publicKeys(),
+                        prefixes("192.168.7.0/24", "0.0.0.0/0")),
+                member(4, WireGuardKeys.generate().publicKeys(), List.of(), null),
+                member(5, WireGuardKeys.generate().publicKeys(), List.of(), null));
+        Netmap mesh = netmap();
+        Netmap netmap = new Netmap(
+                mesh.cluster(), 1, mesh.revision(), mesh.mtu(), mesh.pools(), members, null, null, topology, null);
+        for (Member self : members) {
+            assertEquals(
+                    DesiredTunnelStateFactory.of(netmap, self, ownKeys).peers().stream()
+                            .map(peer -> Set.copyOf(peer.allowedIps()))
+                            .toList(),
+                    StaticPeer.allOf(netmap, self).stream()
+                            .map(peer -> Set.copyOf(peer.allowedIps()))
+                            .toList());
+        }
+    }
+
     @Test
     void detectsMissingKeysAfterBackupRestore() {
         NodePublicKeys older = WireGuardKeys.generate().publicKeys();
@@ -136,8 +165,8 @@ class DesiredTunnelStateFactoryTest {
     void unreachableNodeInitiatesHandshake() {
         Member behindNat = member(2, otherKeys, List.of(), null);
         Member reachable = self(null);
-        assertEquals(false, PathSelector.initiates(reachable, behindNat));
-        assertEquals(true, PathSelector.initiates(behindNat, reachable));
+        assertEquals(false, Reachability.initiates(reachable, behindNat));
+        assertEquals(true, Reachability.initiates(behindNat, reachable));
     }
 
     @ParameterizedTest
@@ -149,9 +178,9 @@ class DesiredTunnelStateFactoryTest {
             for (Phase peerPhase : new Phase[] {null, phase}) {
                 Member first = self(ownPhase);
                 Member second = other(peerPhase);
-                assertNotEquals(PathSelector.initiates(first, second), PathSelector.initiates(second, first));
+                assertNotEquals(Reachability.initiates(first, second), Reachability.initiates(second, first));
                 if (ownPhase != null && peerPhase == null) {
-                    assertEquals(true, PathSelector.initiates(second, first));
+                    assertEquals(true, Reachability.initiates(second, first));
                 }
             }
         }

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.paths.PathSelector;
-import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.FakeWireGuardBackend;
@@ -31,6 +30,7 @@ import io.wgfabric.api.node.KeyRotation.Phase;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.peering.PeerPath;
 import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import java.time.Instant;
 import java.util.ArrayList;

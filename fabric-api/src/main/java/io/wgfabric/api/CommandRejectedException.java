@@ -1,6 +1,9 @@
 package io.wgfabric.api;
 
-/** Thrown by {@link CommandOutcome#orThrow} for a rejected command. A retry with the same request ID fails again. */
+/**
+ * Thrown for a rejected command or request, such as by {@link CommandOutcome#orThrow}. A retry of a command with the same
+ * request ID fails again.
+ */
 public final class CommandRejectedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

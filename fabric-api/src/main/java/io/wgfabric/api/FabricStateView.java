@@ -10,6 +10,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Operator;
@@ -58,6 +59,11 @@ public interface FabricStateView {
 
     /** Returns the usage of each address pool. Addresses are allocated from earlier pools in the list first. */
     List<PoolUsage> pools();
+
+    /** Returns the usage of the address pool with exactly the given prefix, if there is one. */
+    default Optional<PoolUsage> pool(Prefix prefix) {
+        return pools().stream().filter(usage -> usage.pool().equals(prefix)).findFirst();
+    }
 
     /** Returns the allocation status of an IP address. Empty if it is outside all address pools. */
     Optional<AddressStatus> address(Address address);

@@ -32,7 +32,21 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * The entry point for managing a cluster from within an application, without HTTP or root privileges. It provides join
- * tokens, addresses, membership, netmaps and the audit log. Thread-safe.
+ * tokens, addresses, node configurations, membership and the audit log. Thread-safe.
+ *
+ * <p>{@link #tokens}, {@link #ipam} and {@link #configs} follow the same conventions:
+ *
+ * <ul>
+ *   <li>A change takes an actor and a request ID, and must pass the {@linkplain #setAuthorizer authorizer}. A retry
+ *       with the same actor and request ID takes effect at most once.
+ *   <li>A read that returns a stage is linearizable: it needs a quorum and reflects every change acknowledged before
+ *       the call. Reads are not passed to the authorizer. For local reads without a quorum, use {@link Fabric#view}.
+ *   <li>A stage fails with {@link io.wgfabric.api.CommandRejectedException} if the request is rejected, and with {@link
+ *       io.wgfabric.api.UnavailableException} if there is no quorum, the fabric is closed or its replica has halted.
+ *       Handlers attached directly to the stage receive that exception unwrapped.
+ *   <li>A null argument throws {@link NullPointerException} immediately.
+ *   <li>Actions chained to a stage may run on a thread of the fabric and must not block.
+ * </ul>
  */
 public final class EmbeddedFabric implements AutoCloseable {
     private static final long RETRY_NANOS = 50_000_000;
@@ -42,6 +56,9 @@ public final class EmbeddedFabric implements AutoCloseable {
     private final NetmapPublisher netmaps;
     private final RejectedRequestAuditor rejections;
     private final TokenIssuer tokens;
+    private final Ipam ipam;
+    private final ConfigProvider configs;
+    private final RequestExecutor requests;
     private final NodeJoinService admission;
 
     /** Creates an instance from a manager's components. Applications use the manager or {@link #inMemory} instead. */
@@ -56,7 +73,10 @@ public final class EmbeddedFabric implements AutoCloseable {
         this.netmaps = netmaps;
         this.rejections = rejections;
         this.admission = admission;
+        requests = new RequestExecutor(fabric);
         tokens = new TokenIssuer(fabric, keyring);
+        ipam = new Ipam(requests);
+        configs = new ConfigProvider(fabric, requests, keyring);
     }
 
     private static EmbeddedFabric of(FabricStateReplica fabric, Bytes sealingKey) {
@@ -168,7 +188,7 @@ public final class EmbeddedFabric implements AutoCloseable {
      * @throws IllegalArgumentException unless the name is 1 to 56 characters of {@code A-Z a-z 0-9 . _ -}
      */
     public Tenant tenant(String name) {
-        return new Tenant(fabric, tokens, name);
+        return new Tenant(fabric, requests, tokens, name);
     }
 
     /** Sets a callback that can veto subsequent changes to the cluster. Denials are counted in {@link #rejections}. */
@@ -182,19 +202,31 @@ public final class EmbeddedFabric implements AutoCloseable {
         }));
     }
 
+    /** Returns the API for join tokens. */
     public TokenIssuer tokens() {
         return tokens;
     }
 
+    /** Returns the API for IP address management: pools, leases and reservations. */
+    public Ipam ipam() {
+        return ipam;
+    }
+
+    /** Returns the API for the signed configurations of nodes. */
+    public ConfigProvider configs() {
+        return configs;
+    }
+
+    /** Returns the service that handles join requests. It is not part of the stable API. */
     public NodeJoinService admission() {
         return admission;
     }
 
-    public NetmapPublisher netmaps() {
+    NetmapPublisher netmaps() {
         return netmaps;
     }
 
-    public ClusterKeyring keyring() {
+    ClusterKeyring keyring() {
         return keyring;
     }
 

@@ -25,14 +25,16 @@ import java.util.concurrent.CompletionStage;
  */
 public final class Tenant {
     private final Fabric fabric;
+    private final RequestExecutor requests;
     private final TokenIssuer tokens;
     private final String tag;
 
-    Tenant(Fabric fabric, TokenIssuer tokens, String name) {
+    Tenant(Fabric fabric, RequestExecutor requests, TokenIssuer tokens, String name) {
         if (!name.matches("[A-Za-z0-9._-]{1,56}")) {
             throw new IllegalArgumentException("tenant name must be 1 to 56 characters of A-Z a-z 0-9 . _ -");
         }
         this.fabric = fabric;
+        this.requests = requests;
         this.tokens = tokens;
         tag = TenantIsolationHandler.TAG_PREFIX + name;
     }
@@ -52,6 +54,8 @@ public final class Tenant {
      *     visible to all nodes)
      */
     public CompletionStage<TokenIssuer.IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
+        Objects.requireNonNull(actor, "actor");
+        Objects.requireNonNull(request, "request");
         List<String> tags = Objects.requireNonNullElse(spec.tags(), List.of());
         if (!spec.role().equals(NodeRole.PEER.text())) {
             throw new IllegalArgumentException("a tenant's join token can admit only peers; use the role 'peer'");
@@ -60,12 +64,12 @@ public final class Tenant {
             throw new IllegalArgumentException("tags that start with '" + TenantIsolationHandler.TAG_PREFIX
                     + "' are set automatically; remove them from the join token request");
         }
-        return fabric.freshView()
+        return requests.execute(() -> fabric.freshView()
                 .thenCompose(
                         view -> TenantIsolationHandler.hasTenant(view.cluster().orElseThrow(), tag)
                                 ? CompletableFuture.completedFuture(null)
                                 : create(actor))
-                .thenCompose(ignored -> tokens.issue(actor, request, spec.withTag(tag)));
+                .thenCompose(ignored -> tokens.issue(actor, request, spec.withTag(tag))));
     }
 
     /** Adds this group of peers to the cluster state. The command is idempotent, so a random request ID is safe. */

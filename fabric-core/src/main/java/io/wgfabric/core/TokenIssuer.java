@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -36,32 +35,25 @@ public final class TokenIssuer {
         }
     }
 
-    private final FabricStateReplica fabric;
+    private final RequestExecutor requests;
     private final ClusterKeyring keyring;
 
+    /** Creates an instance from a manager's components. Applications use {@link EmbeddedFabric#tokens} instead. */
     public TokenIssuer(FabricStateReplica fabric, ClusterKeyring keyring) {
-        this.fabric = fabric;
+        requests = new RequestExecutor(fabric);
         this.keyring = keyring;
     }
 
-    /** Issues a join token. The stage fails with {@link CommandRejectedException} if the request is rejected. */
+    /** Issues a join token. See {@link EmbeddedFabric} for request IDs and errors. */
     public CompletionStage<IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
+        Objects.requireNonNull(actor, "actor");
+        Objects.requireNonNull(request, "request");
+        Objects.requireNonNull(spec, "spec");
         TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), request);
-        CreateToken command;
-        try {
-            command = toCommand(id, spec);
-        } catch (CommandRejectedException e) {
-            return CompletableFuture.failedStage(e);
-        }
-        return fabric.submit(actor, request, command)
-                .thenApplyAsync(
-                        outcome -> {
-                            outcome.orThrow();
-                            FabricStateView view = fabric.view();
-                            Token token = view.token(id).orElseThrow();
-                            return new IssuedToken(token, sign(view, token));
-                        },
-                        fabric.workers());
+        return requests.write(actor, request, () -> toCommand(id, spec), view -> {
+            Token token = view.token(id).orElseThrow();
+            return new IssuedToken(token, sign(view, token));
+        });
     }
 
     private String sign(FabricStateView view, Token token) {
@@ -117,6 +109,6 @@ public final class TokenIssuer {
     }
 
     private static CommandRejectedException invalid(String message) {
-        return new CommandRejectedException(new CommandRejection(CommandRejection.Reason.INVALID, message));
+        return RequestExecutor.rejection(CommandRejection.Reason.INVALID, message);
     }
 }

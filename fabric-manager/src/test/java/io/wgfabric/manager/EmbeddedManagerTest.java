@@ -9,16 +9,17 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.sun.net.httpserver.HttpsServer;
 import io.wgfabric.api.AuditLogCursor;
+import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.core.crypto.CertificateAuthority;
+import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.manager.EmbeddedManager.Phase;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
 import io.wgfabric.manager.http.RequestHandler;
@@ -101,7 +102,7 @@ class EmbeddedManagerTest {
     }
 
     private static ClusterId clusterOf(EmbeddedManager manager) {
-        return manager.ready().join().keyring().cluster();
+        return manager.ready().join().fabric().view().cluster().orElseThrow().id();
     }
 
     @Test
@@ -164,9 +165,9 @@ class EmbeddedManagerTest {
         EmbeddedManager manager = start(member(1, "disk", allMembers.subList(0, 1), SECRET)
                 .certificate(new ReloadableKeyManager(
                         keyPair.getPrivate(), applicationCertificate, TrustBundle.of(applicationCertificate))));
-        ClusterKeyring keyring = manager.ready().join().keyring();
-        ClusterTrustManager trust =
-                new ClusterTrustManager(keyring::trustBundle, keyring.cluster(), any -> true, InstantSource.system());
+        Cluster cluster = manager.ready().join().fabric().view().cluster().orElseThrow();
+        ClusterTrustManager trust = new ClusterTrustManager(
+                Certificates.decode(cluster.caCertificate()), cluster.id(), any -> true, InstantSource.system());
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         store.setCertificateEntry("own", applicationCertificate);

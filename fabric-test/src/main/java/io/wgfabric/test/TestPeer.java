@@ -1,25 +1,25 @@
 package io.wgfabric.test;
 
-import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
-import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.wire.JoinRequest;
 import java.security.SecureRandom;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 
 /**
  * A fake peer that joins like an agent, but has random keys and no WireGuard interface. It always uses the same request
@@ -28,11 +28,29 @@ import java.util.concurrent.CompletionException;
 public final class TestPeer {
     private final NodeName name;
     private final RequestId request = new RequestId(UUID.randomUUID().toString());
-    private final NodePublicKeys keys = new NodePublicKeys(randomKey(), randomKey());
+    private final NodePublicKeys keys;
+    private final NodeEndpoints endpoints;
     private final Bytes certificateRequest = Certificates.createCsr(KeyPairs.generateP256());
 
+    /** Creates a peer without an endpoint, like a node behind a NAT. */
     public TestPeer(String name) {
+        this(name, randomKey(), List.of());
+    }
+
+    /** Creates a peer that other nodes reach at the given IP address, on UDP port 51820. */
+    public TestPeer(String name, Address endpoint) {
+        this(name, endpoint, randomKey());
+    }
+
+    /** Creates a reachable peer with the given public key, for tests that bring up a real WireGuard interface. */
+    public TestPeer(String name, Address endpoint, PublicKey key) {
+        this(name, key, List.of(endpoint));
+    }
+
+    private TestPeer(String name, PublicKey key, List<Address> addresses) {
         this.name = new NodeName(name);
+        keys = new NodePublicKeys(key, randomKey());
+        endpoints = new NodeEndpoints(addresses, 51820, 51821);
     }
 
     private static PublicKey randomKey() {
@@ -43,7 +61,6 @@ public final class TestPeer {
 
     /** Returns this peer's join request, for applications that deliver it over their own transport. */
     public JoinRequest request(String token) {
-        NodeEndpoints endpoints = new NodeEndpoints(List.of(), 51820, 51821);
         return new JoinRequest(request, token, NodeRole.PEER, name, keys, endpoints, null, certificateRequest);
     }
 
@@ -53,28 +70,27 @@ public final class TestPeer {
      * @throws io.wgfabric.api.CommandRejectedException if the join is rejected
      */
     public Node join(EmbeddedFabric fabric, String token) {
-        try {
-            return fabric.admission()
-                    .join(request(token), "192.0.2.1")
-                    .toCompletableFuture()
-                    .join()
-                    .node();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof RuntimeException cause ? cause : e;
-        }
+        return await(fabric.admission().join(request(token), "192.0.2.1")).node();
     }
 
     /**
-     * Returns this peer's current netmap, after verifying it in the same way as an agent. Empty if the peer has not
-     * joined or is pending, quarantined or removed.
+     * Issues a single-use join token as the application {@code test-peer}, and joins with it.
+     *
+     * @throws io.wgfabric.api.CommandRejectedException if the token request or the join is rejected
      */
-    public Optional<Netmap> netmap(EmbeddedFabric fabric) {
-        FabricStateView view = fabric.fabric().view();
-        NetmapVerifier verifier =
-                new NetmapVerifier(fabric.keyring().cluster(), fabric.keyring()::trustBundle, view::time);
-        return view.node(name)
-                .filter(Node::isActive)
-                .flatMap(node -> fabric.netmaps().signed(view, node.id()))
-                .map(verifier::verify);
+    public Node join(EmbeddedFabric fabric) {
+        CreateTokenRequest spec = CreateTokenRequest.builder().build();
+        return join(
+                fabric,
+                await(fabric.tokens().issue(Actor.application("test-peer"), request, spec))
+                        .text());
+    }
+
+    private static <T> T await(CompletionStage<T> stage) {
+        try {
+            return stage.toCompletableFuture().join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
     }
 }

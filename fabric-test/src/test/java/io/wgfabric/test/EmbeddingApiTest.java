@@ -31,8 +31,10 @@ import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.Netmap;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -84,6 +86,11 @@ class EmbeddingApiTest {
                 .reason();
     }
 
+    private String signedPayload(NodeId node) {
+        String payload = await(fabric.configs().get(node)).signedText().split("\\.", -1)[1];
+        return new String(Base64.getUrlDecoder().decode(payload), StandardCharsets.UTF_8);
+    }
+
     @Test
     void rejectsExpiredToken() {
         String token = issueToken("acme").text();
@@ -99,15 +106,14 @@ class EmbeddingApiTest {
         Set<Prefix> tenantAddresses = Stream.of(first, new TestPeer("acme-2"))
                 .map(peer -> peer.join(fabric, acme).addresses().get(0).toPrefix())
                 .collect(Collectors.toSet());
-        int sizeBefore = Json.mapper()
-                .writeValueAsString(first.netmap(fabric).orElseThrow())
-                .length();
+        NodeId firstId = first.join(fabric, acme).id();
+        String payloadBefore = signedPayload(firstId);
         IntStream.range(0, 20).forEach(number -> new TestPeer("globex-" + number).join(fabric, globex));
 
-        Netmap netmap = first.netmap(fabric).orElseThrow();
-        String json = Json.mapper().writeValueAsString(netmap);
+        String json = signedPayload(firstId);
+        Netmap netmap = Json.mapper().readValue(json, Netmap.class);
         assertFalse(json.contains("globex"), json);
-        assertEquals(sizeBefore, json.length());
+        assertTrue(Json.mapper().readValue(payloadBefore, Netmap.class).contentEquals(netmap));
         List<FilterRule> filter =
                 Objects.requireNonNull(Objects.requireNonNull(netmap.spoke()).filter());
         assertEquals(

@@ -1,11 +1,11 @@
 package io.wgfabric.agent.metrics;
 
-import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.peering.PeerPath;
 import io.wgfabric.core.wire.Heartbeat.TrafficStats;
 import java.time.Duration;
 import java.time.Instant;

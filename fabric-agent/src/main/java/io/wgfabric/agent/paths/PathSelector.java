@@ -4,6 +4,8 @@ import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.peering.PeerPath;
+import io.wgfabric.core.peering.Reachability;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -49,9 +51,6 @@ public final class PathSelector {
      * that this node is abandoning the direct path.
      */
     private static final Duration SIGNAL_FLUSH_DELAY = Duration.ofMillis(50);
-
-    /** The WireGuard keepalive interval. It is shorter than the 30 s UDP mapping timeout of the strictest NATs. */
-    static final int KEEPALIVE_SECONDS = 25;
 
     /** The maximum interval between path evaluations. */
     static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
@@ -154,8 +153,8 @@ public final class PathSelector {
                 && (self.isHub() || !netmap.isHubAndSpoke())
                 && newPeers.stream()
                         .allMatch(peer -> !states.containsKey(peer.id())
-                                && isDirectlyReachable(self, peer)
-                                && !initiates(self, peer));
+                                && Reachability.isDirectlyReachable(self, peer)
+                                && !Reachability.initiates(self, peer));
         if (!eligible) {
             return false;
         }
@@ -168,13 +167,6 @@ public final class PathSelector {
             unconnected.add(peer.id());
         }
         return true;
-    }
-
-    /** Returns whether either node can reach the other without hole punching. */
-    static boolean isDirectlyReachable(Member self, Member peer) {
-        return !EndpointCandidate.isBehindNat(self)
-                || !EndpointCandidate.isBehindNat(peer)
-                || EndpointCandidate.shareNat(self, peer);
     }
 
     private static @Nullable NodeId via(@Nullable PeerPath path) {
@@ -255,31 +247,5 @@ public final class PathSelector {
             return remaining;
         }
         return abandoned.isEmpty() ? Duration.ZERO : SIGNAL_FLUSH_DELAY;
-    }
-
-    /** Returns whether the node can relay packets for other nodes. */
-    public static boolean canRelay(Member self) {
-        return self.isHub() && !EndpointCandidate.isBehindNat(self);
-    }
-
-    /**
-     * Returns whether the first node initiates the WireGuard handshakes between the two nodes. Exactly one of the two
-     * does.
-     *
-     * <p>A node behind a NAT initiates, because it cannot be reached. During a key rotation the non-rotating node
-     * initiates, because the rotating node prepares its interface before it publishes the key. Otherwise the newer node
-     * initiates: the others learn of it while it is still creating its interface, and so are ready for its first
-     * handshake.
-     */
-    public static boolean initiates(Member node, Member peer) {
-        boolean behindNat = EndpointCandidate.isBehindNat(node);
-        if (behindNat != EndpointCandidate.isBehindNat(peer)) {
-            return behindNat;
-        }
-        if (node.usesSpare() != peer.usesSpare()) {
-            return peer.usesSpare();
-        }
-        int byAge = node.joined().compareTo(peer.joined());
-        return byAge != 0 ? byAge > 0 : node.id().compareTo(peer.id()) > 0;
     }
 }

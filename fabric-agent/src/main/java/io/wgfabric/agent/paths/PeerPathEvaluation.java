@@ -4,20 +4,22 @@ import static io.wgfabric.agent.paths.PathSelector.CANDIDATE_TIMEOUT;
 import static io.wgfabric.agent.paths.PathSelector.DIRECT_TIMEOUT;
 import static io.wgfabric.agent.paths.PathSelector.HEAD_START;
 import static io.wgfabric.agent.paths.PathSelector.IDLE_INTERVAL;
-import static io.wgfabric.agent.paths.PathSelector.KEEPALIVE_SECONDS;
 import static io.wgfabric.agent.paths.PathSelector.SWITCH_DELAY;
 import static io.wgfabric.agent.paths.PathSelector.SWITCH_GRACE;
-import static io.wgfabric.agent.paths.PathSelector.initiates;
-import static io.wgfabric.agent.paths.PathSelector.isDirectlyReachable;
+import static io.wgfabric.core.peering.Reachability.KEEPALIVE_SECONDS;
+import static io.wgfabric.core.peering.Reachability.initiates;
+import static io.wgfabric.core.peering.Reachability.isDirectlyReachable;
 
 import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.peering.EndpointCandidate;
+import io.wgfabric.core.peering.PeerPath;
+import io.wgfabric.core.peering.RelaySelector;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -111,14 +113,6 @@ final class PeerPathEvaluation {
         }
     }
 
-    /** Returns whether an address is a node's overlay address. With hubs, any address in a pool counts. */
-    private boolean isOverlayAddress(Address address) {
-        return netmap.pools().stream().anyMatch(pool -> pool.contains(address))
-                && (netmap.isHubAndSpoke()
-                        || netmap.members().stream()
-                                .anyMatch(member -> member.addresses().contains(address)));
-    }
-
     private void observe(Netmap netmap) {
         for (Member peer : netmap.agents()) {
             SessionState session = session(peer);
@@ -190,7 +184,7 @@ final class PeerPathEvaluation {
         }
         Optional<NodeId> via = relays.relayFor(self.id(), peer.id(), this::isAlive);
         if (via.isEmpty()) {
-            List<EndpointCandidate> candidates = EndpointCandidate.of(self, peer, this::isOverlayAddress);
+            List<EndpointCandidate> candidates = EndpointCandidate.of(netmap, self, peer);
             return direct(candidates.isEmpty() ? null : candidates.get(0), initiates(self, peer));
         }
         PeerPath path = selectNatPath(peer, state, session, via.get());
@@ -255,7 +249,7 @@ final class PeerPathEvaluation {
 
     /** Returns the peer endpoint to try now. Starts with the best one, then cycles until one responds. */
     private @Nullable EndpointCandidate candidate(Member peer, PeerPathState state) {
-        List<EndpointCandidate> candidates = EndpointCandidate.of(self, peer, this::isOverlayAddress);
+        List<EndpointCandidate> candidates = EndpointCandidate.of(netmap, self, peer);
         if (candidates.isEmpty()) {
             return null;
         }
@@ -282,7 +276,7 @@ final class PeerPathEvaluation {
             state.direct = false;
             return new PeerPath.Relayed(via, null);
         }
-        List<EndpointCandidate> candidates = EndpointCandidate.of(self, peer, this::isOverlayAddress);
+        List<EndpointCandidate> candidates = EndpointCandidate.of(netmap, self, peer);
         Instant handshake = session.handshake();
         boolean live = session.live() && handshake != null && handshake.isAfter(state.deadHandshake);
         if (state.direct) {

@@ -9,7 +9,6 @@ import static io.wgfabric.agent.TestFixtures.upInterface;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
@@ -19,6 +18,7 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.peering.PeerPath;
 import io.wgfabric.core.wire.Heartbeat.TrafficStats;
 import java.time.Duration;
 import java.time.Instant;

@@ -30,6 +30,9 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.peering.EndpointCandidate;
+import io.wgfabric.core.peering.PeerPath;
+import io.wgfabric.core.peering.Reachability;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -215,7 +218,7 @@ class PathSelectorTest {
         PeerPath.Direct toPublic = direct(new TestNode(left).pathTo(publicPeer));
         assertTrue(toPublic.initiator());
         assertEquals("192.0.2.3:51820", endpoint(toPublic));
-        assertEquals(PathSelector.KEEPALIVE_SECONDS, toPublic.keepaliveSeconds());
+        assertEquals(Reachability.KEEPALIVE_SECONDS, toPublic.keepaliveSeconds());
         PeerPath.Direct toLeft = direct(new TestNode(publicPeer).pathTo(left));
         assertFalse(toLeft.initiator());
         assertNull(toLeft.candidate());
@@ -258,7 +261,7 @@ class PathSelectorTest {
                 "the next evaluation must run by the switch time");
         advance(Duration.ofMillis(1));
         PeerPath.Direct path = direct(local.pathTo(right));
-        assertEquals(PathSelector.KEEPALIVE_SECONDS, path.keepaliveSeconds());
+        assertEquals(Reachability.KEEPALIVE_SECONDS, path.keepaliveSeconds());
         assertTrue(local.paths.monitored().contains(right.id()));
     }
 

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import org.bouncycastle.asn1.ASN1Encoding;
 import org.bouncycastle.asn1.x500.X500Name;
@@ -206,6 +207,15 @@ public final class CertificateAuthority {
         } catch (NumberFormatException e) {
             return OptionalInt.empty();
         }
+    }
+
+    /** Returns the cluster that a netmap signing certificate names, if any. The certificate is not verified. */
+    public static Optional<ClusterId> netmapSignerCluster(X509Certificate certificate) {
+        return Certificates.uris(certificate).stream()
+                .map(uri -> uri.split("/", -1))
+                .filter(parts -> parts.length > 3 && parts[3].equals(CONFIG_SIGNER))
+                .findFirst()
+                .map(parts -> new ClusterId(parts[2]));
     }
 
     private static String netmapSignerUri(ClusterId cluster, int generation) {

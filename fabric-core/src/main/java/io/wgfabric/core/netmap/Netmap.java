@@ -314,7 +314,8 @@ public record Netmap(
                     .toList();
         }
 
-        private List<Prefix> subnetRoutes() {
+        /** Returns the subnets currently routed to this member. */
+        public List<Prefix> subnetRoutes() {
             return routes == null ? List.of() : routes;
         }
 

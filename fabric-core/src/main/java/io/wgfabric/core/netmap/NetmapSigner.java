@@ -1,6 +1,8 @@
 package io.wgfabric.core.netmap;
 
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.CaPin;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.SignatureProviderSelector;
 import io.wgfabric.core.crypto.TrustBundle;
@@ -31,6 +33,8 @@ public final class NetmapSigner {
     private final String header;
 
     private final String id;
+    private final TrustBundle trustBundle;
+    private final X509Certificate certificate;
     private final String deltaHeader;
     private final LongAdder signatureCount = new LongAdder();
 
@@ -40,6 +44,8 @@ public final class NetmapSigner {
 
     public NetmapSigner(PrivateKey key, X509Certificate signer, TrustBundle trustBundle) {
         this.key = key;
+        this.trustBundle = trustBundle;
+        certificate = signer;
         JsonWebSignature jws = new JsonWebSignature();
         jws.setHeader("typ", TYPE);
         jws.setAlgorithmHeaderValue(AlgorithmIdentifiers.EDDSA);
@@ -53,6 +59,11 @@ public final class NetmapSigner {
     /** Returns the {@code x5t#S256} thumbprint of the signer's certificate. */
     public String id() {
         return id;
+    }
+
+    /** Returns the pin of the CA that issued the signer's certificate. */
+    public Bytes caPin() {
+        return CaPin.of(trustBundle.issuerChain(certificate).get(0));
     }
 
     public long signatureCount() {

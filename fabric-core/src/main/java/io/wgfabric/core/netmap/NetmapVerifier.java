@@ -13,6 +13,7 @@ import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.Date;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jose4j.jws.AlgorithmIdentifiers;
 import org.jose4j.jws.EdDsaAlgorithm;
@@ -159,16 +160,8 @@ public final class NetmapVerifier {
     }
 
     private VerifiedNetmap verifyFull(String compact, int minSignerGeneration) {
-        if (compact.length() > MAX_LENGTH) {
-            throw new CryptoException("netmap is larger than " + MAX_LENGTH + " characters");
-        }
         try {
-            JsonWebSignature jws = new EdDsaJws();
-            jws.setProviderContext(SignatureProviderSelector.joseContext(compact.length()));
-            jws.setCompactSerialization(compact);
-            if (!NetmapSigner.TYPE.equals(jws.getHeader("typ"))) {
-                throw new CryptoException("JWS is not a netmap: wrong 'typ' header");
-            }
+            JsonWebSignature jws = parse(compact);
             List<X509Certificate> chain = jws.getCertificateChainHeaderValue();
             TrustBundle trusted = trustBundle.get();
             X509Certificate signer = verifySigner(chain, trusted);
@@ -196,6 +189,30 @@ public final class NetmapVerifier {
         } catch (JoseException | GeneralSecurityException | RuntimeException e) {
             // jose4j does not validate the types of header values.
             throw new CryptoException("cannot verify the netmap", e);
+        }
+    }
+
+    private static JsonWebSignature parse(String compact) throws JoseException {
+        if (compact.length() > MAX_LENGTH) {
+            throw new CryptoException("netmap is larger than " + MAX_LENGTH + " characters");
+        }
+        JsonWebSignature jws = new EdDsaJws();
+        jws.setProviderContext(SignatureProviderSelector.joseContext(compact.length()));
+        jws.setCompactSerialization(compact);
+        if (!NetmapSigner.TYPE.equals(jws.getHeader("typ"))) {
+            throw new CryptoException("JWS is not a netmap: wrong 'typ' header");
+        }
+        return jws;
+    }
+
+    /** Returns the certificates in the header of a signed netmap without verifying anything. */
+    static List<X509Certificate> unverifiedChain(String compact) {
+        try {
+            return Objects.requireNonNullElse(parse(compact).getCertificateChainHeaderValue(), List.of());
+        } catch (CryptoException e) {
+            throw e;
+        } catch (JoseException | RuntimeException e) {
+            throw new CryptoException("text is not a signed netmap", e);
         }
     }
 

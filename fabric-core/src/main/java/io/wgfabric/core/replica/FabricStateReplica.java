@@ -85,6 +85,7 @@ public final class FabricStateReplica implements Fabric {
     /** The pending {@link #changesAfter} calls. */
     private final Set<Runnable> changeWaiters = ConcurrentHashMap.newKeySet();
 
+    private final CompletableFuture<String> stopReason = new CompletableFuture<>();
     private final AtomicBoolean notifying = new AtomicBoolean();
     /**
      * The number of stored items at which the cluster state counts as large. Items are nodes, tokens and command
@@ -233,6 +234,7 @@ public final class FabricStateReplica implements Fabric {
 
     private void halt(Throwable cause) {
         haltCause = cause;
+        stopReason.complete("this replica has halted; use another manager. Cause: " + cause.getMessage());
         LOGGER.log(Level.ERROR, "Replica halted: " + cause.getMessage(), cause);
     }
 
@@ -277,6 +279,14 @@ public final class FabricStateReplica implements Fabric {
 
     public @Nullable Throwable haltCause() {
         return haltCause;
+    }
+
+    /**
+     * Returns a stage that completes with the reason once this replica is closed or has halted. Dependent actions may
+     * run on a log thread and must not block.
+     */
+    public CompletionStage<String> stopped() {
+        return stopReason.minimalCompletionStage();
     }
 
     @Override
@@ -485,6 +495,7 @@ public final class FabricStateReplica implements Fabric {
 
     @Override
     public void close() {
+        stopReason.complete("fabric is closed");
         log.close();
         notifier.shutdownNow();
         closed = true;

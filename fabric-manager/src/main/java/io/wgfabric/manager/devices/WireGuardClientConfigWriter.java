@@ -1,11 +1,16 @@
 package io.wgfabric.manager.devices;
 
+import static io.wgfabric.core.peering.Reachability.KEEPALIVE_SECONDS;
+import static io.wgfabric.core.peering.WireGuardConfigSyntax.join;
+import static io.wgfabric.core.peering.WireGuardConfigSyntax.line;
+
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.core.peering.WireGuardConfigSyntax;
 import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceConfig;
 import java.util.Base64;
 import java.util.List;
@@ -24,8 +29,6 @@ public final class WireGuardClientConfigWriter {
      * and other tunnels.
      */
     private static final int MTU = 1280;
-
-    private static final int KEEPALIVE_SECONDS = 25;
 
     /** The maximum length of a tunnel name. It leaves four of an interface name's 15 characters for a suffix. */
     private static final int MAX_NAME_LENGTH = 11;
@@ -107,11 +110,8 @@ public final class WireGuardClientConfigWriter {
     }
 
     private String peerSettings() {
-        return line("PublicKey = ", gateways.key())
-                + line("PresharedKey = ", presharedKey)
-                + line("AllowedIPs = ", join(config.allowedIps()))
-                + line("Endpoint = ", gateways.endpoint())
-                + line("PersistentKeepalive = ", KEEPALIVE_SECONDS);
+        return WireGuardConfigSyntax.peerSettings(
+                gateways.key(), presharedKey, config.allowedIps(), gateways.endpoint(), KEEPALIVE_SECONDS);
     }
 
     private String netdev() {
@@ -173,18 +173,7 @@ public final class WireGuardClientConfigWriter {
         return privateKey == null ? line("# " + prefix, "<the device's private key>") : line(prefix, privateKey);
     }
 
-    /**
-     * Formats one line of a configuration file. Empty for a null value, because clients reject keys without a value.
-     */
-    private static String line(String prefix, @Nullable Object value) {
-        return value == null ? "" : prefix + value + "\n";
-    }
-
     private static String lines(String prefix, List<Prefix> values) {
         return values.stream().map(value -> line(prefix, value)).collect(Collectors.joining());
-    }
-
-    private static String join(List<Prefix> values) {
-        return values.stream().map(Prefix::toString).collect(Collectors.joining(", "));
     }
 }

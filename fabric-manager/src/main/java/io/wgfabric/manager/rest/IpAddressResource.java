@@ -69,10 +69,7 @@ final class IpAddressResource {
                 exchange,
                 new Command.AddPool(pool),
                 201,
-                view -> view.pools().stream()
-                        .filter(use -> use.pool().equals(pool))
-                        .findFirst()
-                        .orElseThrow(IpAddressResource::missingAfterCommit));
+                view -> view.pool(pool).orElseThrow(IpAddressResource::missingAfterCommit));
     }
 
     void reserve(RestExchange exchange) {

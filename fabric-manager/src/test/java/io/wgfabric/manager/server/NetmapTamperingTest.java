@@ -11,6 +11,8 @@ import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.agent.wireguard.WireGuardChange;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
@@ -23,6 +25,10 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.SecretCipher;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.SignedNetmapDelta;
@@ -36,6 +42,7 @@ import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -255,9 +262,13 @@ class NetmapTamperingTest {
 
     @Test
     void rejectsNetmapOfAnotherCluster() {
-        try (EmbeddedFabric otherCluster = EmbeddedFabric.inMemory(TestCluster.pools())) {
-            String foreign =
-                    otherCluster.netmaps().signed(otherCluster.fabric().view()).orElseThrow();
+        byte[] key = SecretCipher.generateKey();
+        try (EmbeddedFabric otherCluster = EmbeddedFabric.open(
+                new InMemoryReplicatedLog(), TestCluster.pools(), Bytes.of(key), InstantSource.system())) {
+            FabricStateView view = otherCluster.fabric().view();
+            String foreign = ClusterKeyring.open(view, new SecretCipher(key))
+                    .signer()
+                    .sign(Netmap.of(view).orElseThrow());
             assertAgentResists("foreign", replacing(line -> "{\"netmap\":\"" + foreign + "\"}"), true);
         }
     }

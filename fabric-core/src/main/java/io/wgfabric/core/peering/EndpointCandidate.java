@@ -1,9 +1,10 @@
-package io.wgfabric.agent.paths;
+package io.wgfabric.core.peering;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -63,7 +64,7 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
      *
      * @param isOverlay matches overlay addresses, which would route the tunnel through itself
      */
-    static List<EndpointCandidate> of(Member self, Member other, Predicate<Address> isOverlay) {
+    public static List<EndpointCandidate> of(Member self, Member other, Predicate<Address> isOverlay) {
         List<EndpointCandidate> candidates = new ArrayList<>();
         boolean differentNats = isBehindNat(self) && isBehindNat(other) && !shareNat(self, other);
         for (Address address : other.endpoints().addresses()) {
@@ -80,6 +81,19 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
             candidates.add(new EndpointCandidate(reflexive.endpoint(), null));
         }
         return candidates.stream().limit(MAX_CANDIDATES).toList();
+    }
+
+    /** Returns the candidate endpoints for reaching another node, without the overlay addresses of the netmap. */
+    public static List<EndpointCandidate> of(Netmap netmap, Member self, Member other) {
+        return of(self, other, address -> isOverlayAddress(netmap, address));
+    }
+
+    /** Returns whether an address is a node's overlay address. With hubs, any address in a pool counts. */
+    private static boolean isOverlayAddress(Netmap netmap, Address address) {
+        return netmap.pools().stream().anyMatch(pool -> pool.contains(address))
+                && (netmap.isHubAndSpoke()
+                        || netmap.members().stream()
+                                .anyMatch(member -> member.addresses().contains(address)));
     }
 
     /**

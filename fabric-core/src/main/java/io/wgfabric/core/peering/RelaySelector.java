@@ -1,4 +1,4 @@
-package io.wgfabric.agent.paths;
+package io.wgfabric.core.peering;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.netmap.Netmap;
@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  * WireGuard accepts a source address from only one peer. The order therefore depends only on node IDs, and spreads
  * pairs across relays by rendezvous hashing (Thaler and Ravishankar, 1998).
  */
-final class RelaySelector {
+public final class RelaySelector {
     private static final long FNV_OFFSET = 0xcbf2_9ce4_8422_2325L;
     private static final long FNV_PRIME = 0x0000_0100_0000_01b3L;
 
@@ -23,21 +23,26 @@ final class RelaySelector {
 
     private final List<NodeId> relays;
 
-    RelaySelector(Netmap netmap) {
+    public RelaySelector(Netmap netmap) {
         relays = netmap.members().stream()
-                .filter(member -> member.isHub() && !EndpointCandidate.isBehindNat(member))
+                .filter(RelaySelector::canRelay)
                 .map(Member::id)
                 .sorted()
                 .toList();
     }
 
+    /** Returns whether the node can relay packets for other nodes. */
+    public static boolean canRelay(Member node) {
+        return node.isHub() && !EndpointCandidate.isBehindNat(node);
+    }
+
     /** Returns up to {@code count} relays with the lowest IDs. */
-    List<NodeId> first(int count) {
+    public List<NodeId> first(int count) {
         return relays.stream().limit(count).toList();
     }
 
     /** Selects the relay for traffic between two nodes. Uses rendezvous hashing and prefers live relays. */
-    Optional<NodeId> relayFor(NodeId a, NodeId b, Predicate<NodeId> isAlive) {
+    public Optional<NodeId> relayFor(NodeId a, NodeId b, Predicate<NodeId> isAlive) {
         String pair = a.compareTo(b) < 0 ? a.text() + b.text() : b.text() + a.text();
         List<NodeId> ordered = relays.stream()
                 .filter(relay -> !relay.equals(a) && !relay.equals(b))
@@ -50,7 +55,7 @@ final class RelaySelector {
     /**
      * Selects the hub for a spoke node. Picks the lowest ID among the live hubs, or among all hubs if none is alive.
      */
-    Optional<NodeId> hubFor(NodeId spoke, Predicate<NodeId> isAlive) {
+    public Optional<NodeId> hubFor(NodeId spoke, Predicate<NodeId> isAlive) {
         return first(relays.stream().filter(relay -> !relay.equals(spoke)).toList(), isAlive);
     }
 

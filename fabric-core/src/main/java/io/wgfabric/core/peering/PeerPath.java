@@ -1,4 +1,4 @@
-package io.wgfabric.agent.paths;
+package io.wgfabric.core.peering;
 
 import io.wgfabric.api.common.NodeId;
 import org.jspecify.annotations.Nullable;

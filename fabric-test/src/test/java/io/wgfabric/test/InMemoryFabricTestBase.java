@@ -1,0 +1,115 @@
+package io.wgfabric.test;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.NodeConfig;
+import io.wgfabric.core.crypto.CertificateAuthority;
+import io.wgfabric.core.crypto.SecretCipher;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.manager.SigningKeyRotation;
+import io.wgfabric.core.replica.FabricStateReplica;
+import io.wgfabric.core.state.InternalCommand;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Timeout;
+
+/** An in-memory cluster, with access to the internals that only a manager would drive. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+abstract class InMemoryFabricTestBase {
+    static final Actor SHOP = Actor.application("shop");
+    static final Prefix POOL = Prefix.parse("10.20.0.0/16");
+
+    final TestClock clock = new TestClock();
+    final Bytes sealingKey = Bytes.of(SecretCipher.generateKey());
+
+    @AutoClose
+    final EmbeddedFabric fabric = EmbeddedFabric.open(new InMemoryReplicatedLog(), List.of(POOL), sealingKey, clock);
+
+    final FabricStateReplica replica = (FabricStateReplica) fabric.fabric();
+    final ClusterKeyring keyring = ClusterKeyring.tracking(
+            replica::view, view -> new SecretCipher(sealingKey.toArray()), CertificateAuthority.NODE_CERT_LIFETIME);
+
+    static RequestId newRequestId() {
+        return new RequestId(UUID.randomUUID().toString());
+    }
+
+    static <T> T await(CompletionStage<T> stage) {
+        return stage.toCompletableFuture().join();
+    }
+
+    /** Asserts that a handler attached to the stage receives an exception of the given type, unwrapped. */
+    static <T extends Throwable> T assertFails(Class<T> type, String text, CompletionStage<?> stage) {
+        T failure = assertInstanceOf(type, await(stage.handle((value, thrown) -> thrown == null ? "success" : thrown)));
+        assertTrue(String.valueOf(failure.getMessage()).contains(text), failure::getMessage);
+        return failure;
+    }
+
+    static void assertRejected(Reason reason, String text, CompletionStage<?> stage) {
+        assertEquals(
+                reason,
+                assertFails(CommandRejectedException.class, text, stage)
+                        .rejection()
+                        .reason());
+    }
+
+    final Node join(String name) {
+        return new TestPeer(name).join(fabric);
+    }
+
+    final Node join(String name, String endpoint) {
+        return new TestPeer(name, Address.parse(endpoint)).join(fabric);
+    }
+
+    final Node joinHub() {
+        Node hub = join("hub", "192.0.2.1");
+        submit(new InternalCommand.OfferRoutes(hub.id(), List.of(POOL)));
+        submit(new Command.SetHub(hub.id(), true));
+        return hub;
+    }
+
+    final Node joinTenant(String tenant, String name) {
+        CreateTokenRequest spec = CreateTokenRequest.builder().build();
+        return new TestPeer(name)
+                .join(
+                        fabric,
+                        await(fabric.tenant(tenant).issue(SHOP, newRequestId(), spec))
+                                .text());
+    }
+
+    final NodeConfig config(Node node) {
+        return await(fabric.configs().get(node.id()));
+    }
+
+    final void submit(Command command) {
+        await(fabric.fabric().submit(SHOP, newRequestId(), command)).orThrow();
+    }
+
+    /** Replaces the first generation of a signing key with the second, which is not yet the only trusted one. */
+    final void rotate(SigningKeyType key) {
+        await(new SigningKeyRotation(replica, keyring, view -> sealingKey, clock).rotate(SHOP, newRequestId(), key));
+        submit(new InternalCommand.UseSigningKey(key, 2));
+    }
+
+    /** Halts the replica by committing an entry that it cannot decode. */
+    final void halt() {
+        var unused = replica.log().append(new byte[] {0}, Duration.ofSeconds(1));
+    }
+}

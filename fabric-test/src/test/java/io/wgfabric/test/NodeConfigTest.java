@@ -1,0 +1,185 @@
+package io.wgfabric.test;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.core.AgentlessDeviceService;
+import io.wgfabric.core.NodeConfig;
+import io.wgfabric.core.manager.PresharedKeyIssuer;
+import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.AddDeviceRequest;
+import io.wgfabric.core.wire.AgentlessDeviceMessages.SetGatewaysRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests which nodes have a configuration, what it lists, and its wg-quick form. */
+final class NodeConfigTest extends InMemoryFabricTestBase {
+    private static final String KEY_FILE = "/etc/wireguard/wg0.key";
+
+    private Map<String, String> allowedIps(Node node) {
+        return config(node).peers().stream()
+                .collect(Collectors.toMap(
+                        peer -> peer.name().text(), peer -> peer.allowedIps().toString()));
+    }
+
+    private void assertNoWgQuick(Reason reason, String text, Node node) {
+        NodeConfig config = config(node);
+        var rejected = assertThrows(CommandRejectedException.class, () -> config.toWgQuick(KEY_FILE));
+        assertEquals(reason, rejected.rejection().reason());
+        assertTrue(rejected.rejection().message().contains(text), rejected::getMessage);
+    }
+
+    private void approveRoute(Node router, String subnet) {
+        submit(new InternalCommand.OfferRoutes(router.id(), List.of(Prefix.parse(subnet))));
+        submit(new Command.ApproveRoutes(router.id(), List.of(Prefix.parse(subnet))));
+    }
+
+    @Test
+    void onlyActiveNodesHaveAConfiguration() {
+        assertRejected(Reason.NODE_UNKNOWN, "not a member", fabric.configs().get(NodeId.of(7)));
+
+        var spec = CreateTokenRequest.builder().needsApproval().build();
+        Node box = new TestPeer("box")
+                .join(
+                        fabric,
+                        await(fabric.tokens().issue(SHOP, newRequestId(), spec)).text());
+        assertRejected(Reason.NODE_WRONG_STATE, "pending", fabric.configs().get(box.id()));
+        submit(new Command.ApproveNode(box.id()));
+        assertEquals(box.addresses(), config(box).addresses());
+        submit(new Command.QuarantineNode(box.id(), "suspicious"));
+        assertRejected(Reason.NODE_WRONG_STATE, "quarantined", fabric.configs().get(box.id()));
+        submit(new Command.RemoveNode(box.id(), "returned"));
+        assertRejected(Reason.NODE_UNKNOWN, "box was removed", fabric.configs().get(box.id()));
+    }
+
+    @Test
+    void deviceHasNoConfiguration() {
+        joinHub();
+        var devices = new AgentlessDeviceService(
+                replica, keyring, fabric.rejections(), new NodePresenceTracker(clock), view -> sealingKey);
+        await(devices.setGateways(SHOP, newRequestId(), new SetGatewaysRequest(List.of("hub"), null, null, null)));
+        NodeName name = new NodeName("phone");
+        PublicKey key = PublicKey.parse("AQIDBAUGBwgJCgsMDQ4PEBESExQVFhcYGRobHB0eHyA=");
+        await(devices.add(SHOP, newRequestId(), new AddDeviceRequest(name, key, null, null, null, null, null), key));
+
+        NodeId phone = replica.view().node(name).orElseThrow().id();
+        assertRejected(Reason.NODE_WRONG_STATE, "device", fabric.configs().get(phone));
+    }
+
+    @Test
+    void versionIsThatOfTheRead() {
+        Node box = join("box");
+        config(box);
+        await(fabric.tokens()
+                .issue(SHOP, newRequestId(), CreateTokenRequest.builder().build()));
+        assertEquals(replica.view().stateVersion(), config(box).version());
+    }
+
+    @Test
+    void meshNodeReachesNodesBehindNatThroughRelay() {
+        joinHub();
+        Node box = join("box");
+        join("hidden");
+        Node router = join("router", "192.0.2.4");
+        approveRoute(router, "192.168.7.0/24");
+        approveRoute(join("exit", "192.0.2.5"), "0.0.0.0/0");
+        submit(new Command.QuarantineNode(join("bad", "192.0.2.6").id(), "suspicious"));
+
+        assertEquals(
+                Map.of(
+                        "hub", "[10.20.0.1/32, 10.20.0.3/32]",
+                        "router", "[10.20.0.4/32, 192.168.7.0/24]",
+                        "exit", "[10.20.0.5/32]"),
+                allowedIps(box));
+    }
+
+    @Test
+    void spokeSeesOnlyItsHub() {
+        Node hub = joinHub();
+        Node box = join("box");
+        join("other", "192.0.2.3");
+        submit(new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
+
+        NodeConfig config = config(box);
+        assertEquals("""
+                [Interface]
+                # box, %s
+                Address = 10.20.0.2/32
+                ListenPort = 51820
+                MTU = 1420
+                PostUp = wg set %%i private-key /etc/wireguard/wg0.key
+
+                [Peer]
+                # hub
+                PublicKey = %s
+                AllowedIPs = 10.20.0.0/16, 10.20.0.1/32
+                Endpoint = 192.0.2.1:51820
+                PersistentKeepalive = 25
+                """.formatted(config.version(), hub.keys().main()), config.toWgQuick(KEY_FILE));
+        assertEquals(Map.of("box", "[10.20.0.2/32]", "other", "[10.20.0.3/32]"), allowedIps(hub));
+    }
+
+    @Test
+    void refusesWgQuickUnderAccessPolicy() {
+        Node box = join("box");
+        submit(new Command.SetPolicy(new AccessPolicy(null, List.of(), null)));
+        assertNoWgQuick(Reason.NODE_WRONG_STATE, "access policy", box);
+    }
+
+    @Test
+    void refusesWgQuickForEveryNodeOnceThereAreTenants() {
+        Node outsider = join("outsider");
+        assertNoWgQuick(Reason.NODE_WRONG_STATE, "tenants", joinTenant("acme", "box"));
+        assertNoWgQuick(Reason.NODE_WRONG_STATE, "tenants", outsider);
+    }
+
+    @Test
+    void refusesWgQuickWithPresharedKeys() {
+        await(new PresharedKeyIssuer(replica, view -> sealingKey).set(SHOP, newRequestId(), true));
+        assertNoWgQuick(Reason.NODE_WRONG_STATE, "pre-shared keys", join("box"));
+    }
+
+    @Test
+    void refusesWgQuickDuringKeyRotation() {
+        Node box = join("box");
+        Node other = join("other");
+        submit(new Command.RotateNodeKey(other.id()));
+        assertNoWgQuick(Reason.ROTATION_WRONG_PHASE, "key rotation", box);
+        assertNoWgQuick(Reason.ROTATION_WRONG_PHASE, "key rotation", other);
+    }
+
+    @Test
+    void refusesWgQuickForNodesThatForward() {
+        Node router = join("router");
+        approveRoute(router, "192.168.7.0/24");
+        assertNoWgQuick(Reason.NODE_WRONG_STATE, "forwarding", router);
+        assertNoWgQuick(Reason.NODE_WRONG_STATE, "forwarding", joinHub());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"x.key", "/a; reboot", "/a\nPostUp = id", "/a\n", "/$(id)", "/a#b", "/%i", "/Zm9v+A="})
+    void rejectsKeyFileThatAShellWouldInterpret(String path) {
+        NodeConfig config = config(join("box"));
+        var thrown = assertThrows(IllegalArgumentException.class, () -> config.toWgQuick(path));
+        assertFalse(String.valueOf(thrown.getMessage()).contains(path));
+    }
+}
