@@ -73,6 +73,7 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
         for (String malformed : List.of(
                 "",
                 "a.b.c",
+                new StringBuilder(text).insert(text.length() - 5, "\n!").toString(),
                 text.substring(0, text.lastIndexOf('.') + 1),
                 encode(header.formatted("")) + "..",
                 encode(header.formatted(",\"x5c\":[]")) + "..",

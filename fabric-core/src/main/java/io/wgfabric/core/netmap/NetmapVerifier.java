@@ -170,7 +170,8 @@ public final class NetmapVerifier {
                             "netmap is signed by a certificate that is not authorized to sign netmaps"));
             requireNotRetired(generation, minSignerGeneration);
             jws.setKey(signer.getPublicKey());
-            if (!jws.verifySignature()) {
+            // jose4j skips characters that are not Base64, so several texts would decode to the same signature.
+            if (!compact.endsWith("." + jws.getEncodedSignature()) || !jws.verifySignature()) {
                 throw new CryptoException("network configuration was altered or forged: invalid signature");
             }
             Netmap netmap = JsonRecordCodec.read(jws.getPayloadBytes(), Netmap.class);
