@@ -20,9 +20,12 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicatedStateMachine;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.state.model.FabricState;
@@ -57,6 +60,7 @@ class ReplicaDivergenceTest {
     private final Map<String, EmbeddedFabric> fabrics = new TreeMap<>();
     private final Set<String> online = ConcurrentHashMap.newKeySet();
     private volatile Set<String> recipients = VOTERS;
+    private final byte[] sealingKey = new byte[32];
     private int requests;
 
     @BeforeEach
@@ -90,8 +94,7 @@ class ReplicaDivergenceTest {
         commit("a", "b");
         commit("c");
         commit("a", "b", "c");
-        EmbeddedFabric diverged = Objects.requireNonNull(fabrics.get("c"));
-        assertTrue(diverged.netmaps().signed(diverged.fabric().view()).isPresent());
+        assertTrue(signedNetmap("c").isPresent());
 
         // The replicas' own timers must find it.
         await().atMost(Duration.ofSeconds(30)).until(() -> !online.contains("c"));
@@ -155,7 +158,7 @@ class ReplicaDivergenceTest {
         for (int i = 0; i < 2 * SETTLE_CHECKS; i++) {
             commit("a", "b");
             byte[] lie = HistoryFingerprint.encode(
-                    List.of(new HistoryFingerprint(replica("a").view().revision(), Bytes.of(new byte[32]))));
+                    List.of(new HistoryFingerprint(replica("a").view().revision(), Bytes.of(sealingKey))));
             for (String id : List.of("a", "b")) {
                 List.of("c", "learner 1", "learner 2")
                         .forEach(liar -> log(id).listener.accept(liar, lie));
@@ -170,7 +173,7 @@ class ReplicaDivergenceTest {
     void malformedFingerprintsAreDropped() {
         List<String> passedOn = new CopyOnWriteArrayList<>();
         replica("a").onDatagram((sender, datagram) -> passedOn.add(new String(datagram, UTF_8)));
-        HistoryFingerprint wrong = new HistoryFingerprint(Revision.ZERO, Bytes.of(new byte[32]));
+        HistoryFingerprint wrong = new HistoryFingerprint(Revision.ZERO, Bytes.of(sealingKey));
         byte[] valid = HistoryFingerprint.encode(List.of(wrong));
         byte[] negativeRevision = valid.clone();
         negativeRevision[4] = -1;
@@ -233,7 +236,7 @@ class ReplicaDivergenceTest {
         logs.put(id, log);
         online.add(id);
         List<Prefix> pools = List.of(Prefix.parse("10.0.0.0/24"));
-        fabrics.put(id, EmbeddedFabric.open(log, pools, Bytes.of(new byte[32]), InstantSource.system()));
+        fabrics.put(id, EmbeddedFabric.open(log, pools, Bytes.of(sealingKey), InstantSource.system()));
     }
 
     private FaultyLog log(String id) {
@@ -274,18 +277,23 @@ class ReplicaDivergenceTest {
         commit(members);
     }
 
+    private Optional<String> signedNetmap(String id) {
+        FabricStateReplica replica = replica(id);
+        ClusterKeyring keyring = ClusterKeyring.open(replica.view(), new SecretCipher(sealingKey));
+        return NetmapPublisher.of(replica, keyring).signed(replica.view());
+    }
+
     private void assertNotServing(String id) {
         Revision before = replica(id).view().revision();
         recipients = Set.of(id);
-        for (CompletionStage<?> request : List.of(submit(id), replica(id).freshView())) {
+        EmbeddedFabric fabric = Objects.requireNonNull(fabrics.get(id));
+        for (CompletionStage<?> request :
+                List.of(submit(id), replica(id).freshView(), fabric.configs().caPin())) {
             CompletionException thrown = assertThrows(CompletionException.class, request.toCompletableFuture()::join);
             UnavailableException cause = assertInstanceOf(UnavailableException.class, thrown.getCause());
             assertTrue(String.valueOf(cause.getMessage()).contains("conflicts with"), cause.toString());
         }
-        EmbeddedFabric fabric = Objects.requireNonNull(fabrics.get(id));
-        assertThrows(
-                UnavailableException.class,
-                () -> fabric.netmaps().signed(fabric.fabric().view()));
+        assertThrows(UnavailableException.class, () -> signedNetmap(id));
         assertEquals(before, replica(id).view().revision());
     }
 
