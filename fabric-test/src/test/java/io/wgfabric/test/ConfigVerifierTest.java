@@ -73,13 +73,13 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
         for (String malformed : List.of(
                 "",
                 "a.b.c",
-                new StringBuilder(text).insert(text.length() - 5, "\n!").toString(),
                 text.substring(0, text.lastIndexOf('.') + 1),
                 encode(header.formatted("")) + "..",
                 encode(header.formatted(",\"x5c\":[]")) + "..",
                 encode(header.formatted(",\"x5c\":[null,7]")) + "..")) {
             assertInvalid(verifier, "", malformed);
         }
+        assertInvalid(verifier, "not Base64url", "header.payload.plain text");
     }
 
     @Test

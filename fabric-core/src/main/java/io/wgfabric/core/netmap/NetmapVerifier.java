@@ -15,6 +15,7 @@ import java.util.Date;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jose4j.jws.AlgorithmIdentifiers;
 import org.jose4j.jws.EdDsaAlgorithm;
 import org.jose4j.jws.JsonWebSignature;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 public final class NetmapVerifier {
     /** The maximum length of a signed netmap, in characters. */
     public static final int MAX_LENGTH = 64 << 20;
+
+    /** The encoding of each part of a compact JWS (RFC 7515, section 2). */
+    private static final Pattern BASE64URL = Pattern.compile("[A-Za-z0-9_-]*");
 
     private final ClusterId cluster;
     private final Supplier<TrustBundle> trustBundle;
@@ -170,8 +174,7 @@ public final class NetmapVerifier {
                             "netmap is signed by a certificate that is not authorized to sign netmaps"));
             requireNotRetired(generation, minSignerGeneration);
             jws.setKey(signer.getPublicKey());
-            // jose4j skips characters that are not Base64, so several texts would decode to the same signature.
-            if (!compact.endsWith("." + jws.getEncodedSignature()) || !jws.verifySignature()) {
+            if (!jws.verifySignature()) {
                 throw new CryptoException("network configuration was altered or forged: invalid signature");
             }
             Netmap netmap = JsonRecordCodec.read(jws.getPayloadBytes(), Netmap.class);
@@ -196,6 +199,9 @@ public final class NetmapVerifier {
     private static JsonWebSignature parse(String compact) throws JoseException {
         if (compact.length() > MAX_LENGTH) {
             throw new CryptoException("netmap is larger than " + MAX_LENGTH + " characters");
+        }
+        if (!BASE64URL.matcher(compact.substring(compact.lastIndexOf('.') + 1)).matches()) {
+            throw new CryptoException("text is not a signed netmap: the signature is not Base64url");
         }
         JsonWebSignature jws = new EdDsaJws();
         jws.setProviderContext(SignatureProviderSelector.joseContext(compact.length()));
