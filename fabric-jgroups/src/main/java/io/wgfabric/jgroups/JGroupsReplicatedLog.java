@@ -76,7 +76,7 @@ public final class JGroupsReplicatedLog implements ReplicatedLog {
      * @param directory this member's data directory; created if it does not exist
      * @param self this member's Raft ID
      * @param members the Raft IDs of all 1 to 9 members, in any order. An ID consists of up to 128 letters, digits and
-     *     {@code ._:-}. The list must be the same on every member, and cannot change after the first start.
+     *     {@code ._:[]-}. The list must be the same on every member, and cannot change after the first start.
      */
     public static Builder builder(Path directory, String self, List<String> members) {
         return new Builder(directory, self, members);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class Membership {
     static final int MAX_MEMBERS = 9;
 
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._:-]{1,128}");
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._:\\[\\]-]{1,128}");
     private static final String FINGERPRINT_KEY = "wgf";
 
     private final String cluster;

@@ -15,6 +15,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.SecretCipher;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.RestApiDependencies;
@@ -66,15 +67,13 @@ final class ClusterDiscovery {
      * @param api {@code HOST:PORT} of the requester
      * @param replaces the manager whose data directory the requester has lost, as named by an earlier response
      * @param engine the name of the requester's replication engine, or null for the built-in one
-     * @param replicating true if the requester's log is already running under its address, otherwise null
      */
     private record DiscoveryRequest(
             String nonce,
             String name,
             String api,
             @Nullable NodeId replaces,
-            @Nullable String engine,
-            @Nullable Boolean replicating) {}
+            @Nullable String engine) {}
 
     /**
      * A manager's reply to another manager that is looking for a cluster to join. Exactly one component is set.
@@ -104,15 +103,14 @@ final class ClusterDiscovery {
     }
 
     /** Asks another manager whether it belongs to a cluster. Blocks for at most a few seconds. */
-    DiscoveryResponse query(HostPort member, String name, HostPort self, boolean replicating) throws IOException {
-        DiscoveryResponse response = query(member, newRequest(name, self, null, replicating));
+    DiscoveryResponse query(HostPort member, String name, HostPort self) throws IOException {
+        DiscoveryResponse response = query(member, newRequest(name, self, null));
         NodeId predecessor = response.predecessor();
-        return predecessor == null ? response : query(member, newRequest(name, self, predecessor, replicating));
+        return predecessor == null ? response : query(member, newRequest(name, self, predecessor));
     }
 
-    private DiscoveryRequest newRequest(String name, HostPort self, @Nullable NodeId replaces, boolean replicating) {
-        return new DiscoveryRequest(
-                UUID.randomUUID().toString(), name, self.toString(), replaces, engine, replicating ? true : null);
+    private DiscoveryRequest newRequest(String name, HostPort self, @Nullable NodeId replaces) {
+        return new DiscoveryRequest(UUID.randomUUID().toString(), name, self.toString(), replaces, engine);
     }
 
     private DiscoveryResponse query(HostPort member, DiscoveryRequest request) throws IOException {
@@ -207,14 +205,7 @@ final class ClusterDiscovery {
         if (existing == null) {
             return issueToken(request, context);
         }
-        // A requester that was interrupted while joining is itself the member that is connected under that address.
-        boolean isRequester = request.replicating() != null && hasAddress(existing, request.api());
-        if (!isRequester
-                && context.fabric()
-                        .log()
-                        .status()
-                        .connected()
-                        .contains(existing.id().text())) {
+        if (isRunning(existing, context)) {
             String message =
                     "manager " + existing.name() + " is already running with this name or address; choose another";
             throw new CommandRejectedException(new CommandRejection(CommandRejection.Reason.NAME_TAKEN, message));
@@ -228,6 +219,16 @@ final class ClusterDiscovery {
                 .submit(ACTOR, new RequestId("succeeded:" + existing.id()), removal)
                 .thenApply(CommandOutcome::orThrow)
                 .thenCompose(removed -> issueToken(request, context));
+    }
+
+    /**
+     * Returns whether a manager is running. With fixed members, the requester may itself be the member that is
+     * connected under that manager's address, so heartbeats decide.
+     */
+    private static boolean isRunning(Node manager, RestApiDependencies context) {
+        ReplicatedLog log = context.fabric().log();
+        return log.status().connected().contains(manager.id().text())
+                && !(log.hasFixedMembers() && context.presence().isOffline(manager.id()));
     }
 
     private static boolean hasAddress(Node manager, String api) {

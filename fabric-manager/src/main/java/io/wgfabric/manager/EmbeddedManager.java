@@ -84,7 +84,7 @@ public final class EmbeddedManager implements AutoCloseable {
 
     /** Makes one attempt to start the manager on its replication engine. */
     private interface Launcher {
-        ManagerServer start(Path dataDirectory, ManagerDependencies environment) throws IOException;
+        ManagerServer start(ManagerDependencies environment) throws IOException;
     }
 
     private final Path dataDirectory;
@@ -119,8 +119,8 @@ public final class EmbeddedManager implements AutoCloseable {
         discovery = new ClusterDiscovery(builder.secret, engine == null ? null : engine.name());
         launcher = engine == null
                 ? this::startBuiltIn
-                : new FixedMembershipLauncher(engine, members, builder.secret, pools, settings, new MemberDiscovery())
-                        ::start;
+                : new FixedMembershipLauncher(
+                        dataDirectory, engine, members, builder.secret, pools, settings, new MemberDiscovery())::start;
         tls = new ManagerTlsConfig(self.host(), builder.certificate);
     }
 
@@ -242,7 +242,7 @@ public final class EmbeddedManager implements AutoCloseable {
         long backoffMillis = INITIAL_BACKOFF.toMillis();
         while (!closed) {
             try {
-                return launcher.start(dataDirectory, environment);
+                return launcher.start(environment);
             } catch (IOException | RuntimeException e) {
                 if (!closed) {
                     updateStatus(Phase.STARTING, Objects.toString(e.getMessage(), e.toString()));
@@ -254,22 +254,22 @@ public final class EmbeddedManager implements AutoCloseable {
         throw new InterruptedException();
     }
 
-    private ManagerServer startBuiltIn(Path directory, ManagerDependencies environment) throws IOException {
-        if (ManagerServer.exists(directory)) {
-            return ManagerServer.run(directory, settings, otherMembers(), environment);
+    private ManagerServer startBuiltIn(ManagerDependencies environment) throws IOException {
+        if (ManagerServer.exists(dataDirectory)) {
+            return ManagerServer.run(dataDirectory, settings, otherMembers(), environment);
         }
-        ManagerServer.clear(directory);
+        ManagerServer.clear(dataDirectory);
         MemberDiscovery others = new MemberDiscovery();
         others.setUninitialized(true);
-        Invitation invitation = others.find(false).orElse(null);
+        Invitation invitation = others.find().orElse(null);
         if (invitation == null && !self.equals(members.get(0))) {
             throw new IOException("waiting for " + members.get(0) + " to bootstrap the cluster");
         }
         others.setUninitialized(false);
         return invitation == null
-                ? ManagerServer.init(directory, settings, pools, environment)
+                ? ManagerServer.init(dataDirectory, settings, pools, environment)
                 : ManagerServer.join(
-                        directory, settings, invitation.token(), List.of(invitation.manager()), environment);
+                        dataDirectory, settings, invitation.token(), List.of(invitation.manager()), environment);
     }
 
     private List<HostPort> otherMembers() {
@@ -279,12 +279,12 @@ public final class EmbeddedManager implements AutoCloseable {
     /** Queries the other members, and controls what this one replies to them. */
     private final class MemberDiscovery implements FixedMembershipLauncher.Discovery {
         @Override
-        public Optional<Invitation> find(boolean replicating) throws IOException {
+        public Optional<Invitation> find() throws IOException {
             List<String> problems = new ArrayList<>();
             for (HostPort otherMember : otherMembers()) {
                 ClusterDiscovery.DiscoveryResponse response;
                 try {
-                    response = discovery.query(otherMember, settings.name(), self, replicating);
+                    response = discovery.query(otherMember, settings.name(), self);
                 } catch (IOException e) {
                     problems.add(String.valueOf(e.getMessage()));
                     continue;
@@ -465,7 +465,8 @@ public final class EmbeddedManager implements AutoCloseable {
         /**
          * Starts the manager on a background thread and returns immediately.
          *
-         * @throws IllegalArgumentException if the local member cannot be determined, or a port is out of range
+         * @throws IllegalArgumentException if the local member cannot be determined, a port is out of range, or the
+         *     engine rejects the configuration
          */
         public EmbeddedManager start() {
             List<HostPort> matches = members.stream()

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import com.sun.net.httpserver.HttpsServer;
 import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
@@ -21,88 +20,28 @@ import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.manager.EmbeddedManager.Phase;
-import io.wgfabric.manager.http.JdkHttpServerAdapter;
-import io.wgfabric.manager.http.RequestHandler;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ThreadLocalRandom;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the startup of embedded managers, each mounted in a JDK HTTPS server on its own loopback address. */
-@Timeout(180)
-class EmbeddedManagerTest {
-    private static final String SECRET = "0123456789abcdef".repeat(2);
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
-
-    /** The first three octets of this test's loopback addresses. The third is random, to allow parallel runs. */
-    private final String network = "127.78." + ThreadLocalRandom.current().nextInt(256) + ".";
-
-    private final List<String> allMembers = List.of(network + 1, network + 2, network + 3);
-    private final Map<EmbeddedManager, HttpsServer> running = new HashMap<>();
-
-    @TempDir
-    private Path directory;
-
-    private EmbeddedManager.Builder member(int number, String directoryPrefix, List<String> members, String secret) {
-        return EmbeddedManager.builder(directory.resolve(directoryPrefix + number), members, secret)
-                .self(network + number);
-    }
-
+/** Tests the startup of embedded managers on the built-in engine. */
+class EmbeddedManagerTest extends EmbeddedManagerTestBase {
     private EmbeddedManager start(int number) throws IOException {
         return start(member(number, "disk", allMembers, SECRET));
-    }
-
-    private EmbeddedManager start(EmbeddedManager.Builder builder) throws IOException {
-        EmbeddedManager manager = builder.start();
-        HttpsServer server = HttpsServer.create(manager.address(), 0);
-        server.setHttpsConfigurator(JdkHttpServerAdapter.tls(manager.tls().context()));
-        server.createContext(RequestHandler.API_PREFIX, new JdkHttpServerAdapter(manager.handler()));
-        server.setExecutor(task -> new Thread(task).start());
-        server.start();
-        running.put(manager, server);
-        return manager;
-    }
-
-    private void stop(EmbeddedManager manager) {
-        manager.close();
-        Objects.requireNonNull(running.remove(manager)).stop(0);
-    }
-
-    @AfterEach
-    void stopAll() {
-        List.copyOf(running.keySet()).forEach(this::stop);
-    }
-
-    private static void awaitStartingDetail(EmbeddedManager manager, String expectedText) {
-        await().atMost(TIMEOUT).until(() -> manager.status().detail(), detail -> detail.contains(expectedText));
-        assertEquals(Phase.STARTING, manager.status().phase());
-        assertThrows(UnavailableException.class, manager::fabric);
-    }
-
-    private static ClusterId clusterOf(EmbeddedManager manager) {
-        return manager.ready().join().fabric().view().cluster().orElseThrow().id();
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.wgfabric.core.log;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * An alternative to the built-in Raft engine for an embedded manager. Its members are a fixed list: all of them vote
@@ -13,10 +14,10 @@ public interface ReplicationEngine {
     /**
      * The configuration of one member's log.
      *
-     * @param directory an existing directory that only the log uses
+     * @param directory the directory that only the log uses; it exists when a log starts
      * @param self this member's ID, a key of {@code members}
-     * @param members the replication address of every member by ID. Host names are not resolved yet
-     * @param bind the local address on which to accept replication connections
+     * @param members the replication address of every member by ID; unresolved
+     * @param bind the local address on which to accept replication connections; unresolved
      * @param secret the secret that all members share
      */
     record Config(
@@ -39,9 +40,10 @@ public interface ReplicationEngine {
     String name();
 
     /**
-     * Creates a log without starting it. Called again after a failed startup, once the previous log has been closed.
+     * Checks a configuration and returns a factory for logs that have not been started. Called once, before the manager
+     * starts, and must not touch the directory. After a failed startup, the manager closes the log and creates another.
      *
      * @throws IllegalArgumentException if the engine cannot run with this configuration
      */
-    ReplicatedLog open(Config config);
+    Supplier<ReplicatedLog> configure(Config config);
 }

@@ -5,10 +5,12 @@ import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.crypto.SecretCipher;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicationEngine;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.replica.FixedMembershipLog;
+import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.SealingKeyFile;
@@ -22,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -48,47 +51,57 @@ public final class FixedMembershipLauncher {
         /**
          * Asks the other members for an invitation. Returns empty if all of them report that they have no cluster.
          *
-         * @param replicating whether this member's log is running
          * @throws IOException if the answer is not known yet
          */
-        Optional<Invitation> find(boolean replicating) throws IOException;
+        Optional<Invitation> find() throws IOException;
 
         /** Sets whether this member reports to the others that it has no cluster. */
         void setUninitialized(boolean uninitialized);
     }
 
-    private final ReplicationEngine engine;
-    private final List<HostPort> members;
-    private final String secret;
+    private final Path dataDirectory;
+    private final DataDirectory.EngineState engineState;
+    private final Supplier<ReplicatedLog> logFactory;
+    private final HostPort firstMember;
     private final List<Prefix> pools;
     private final ServerSettings settings;
     private final Discovery discovery;
 
-    /** Creates a launcher. {@code members} holds the API addresses of all members, in the same order on each. */
+    /**
+     * Creates a launcher. {@code members} holds the API addresses of all members, in the same order on each.
+     *
+     * @throws IllegalArgumentException if the engine rejects the configuration
+     */
     public FixedMembershipLauncher(
+            Path dataDirectory,
             ReplicationEngine engine,
             List<HostPort> members,
             String secret,
             List<Prefix> pools,
             ServerSettings settings,
             Discovery discovery) {
-        this.engine = engine;
-        this.members = List.copyOf(members);
-        this.secret = secret;
+        this.dataDirectory = dataDirectory;
         this.pools = List.copyOf(pools);
         this.settings = settings;
         this.discovery = discovery;
+        firstMember = members.get(0);
+        String self = settings.apiAddress().toString();
+        engineState = new DataDirectory.EngineState(
+                engine.name(), self, members.stream().map(HostPort::toString).toList());
+        Map<String, InetSocketAddress> addresses = members.stream()
+                .collect(Collectors.toMap(
+                        HostPort::toString,
+                        member -> InetSocketAddress.createUnresolved(member.host(), settings.replicationPort())));
+        InetSocketAddress bind = InetSocketAddress.createUnresolved(settings.bind(), settings.replicationPort());
+        logFactory = engine.configure(new ReplicationEngine.Config(
+                DataDirectory.raftDirectory(dataDirectory), self, addresses, bind, secret));
     }
 
     /**
      * Starts the manager, and returns once a quorum has confirmed its state. After a failure or a crash at any step,
      * the next call continues from the data directory.
      */
-    public ManagerServer start(Path dataDirectory, ManagerDependencies environment) throws IOException {
-        DataDirectory.EngineState engineState = new DataDirectory.EngineState(
-                engine.name(),
-                settings.apiAddress().toString(),
-                members.stream().map(HostPort::toString).toList());
+    public ManagerServer start(ManagerDependencies environment) throws IOException {
         DataDirectory directory = DataDirectory.open(dataDirectory, engineState);
         FabricStateReplica fabric = null;
         try {
@@ -102,11 +115,11 @@ public final class FixedMembershipLauncher {
                 }
                 discovery.setUninitialized(true);
                 if (!directory.epoch().begun()) {
-                    invitation = discovery.find(false);
+                    invitation = discovery.find();
                 }
             }
             AdvertisedAddresses addresses = AdvertisedAddresses.of(settings, environment.featureLevel());
-            fabric = openReplica(directory, engineState, environment);
+            fabric = openReplica(directory, environment);
             directory.saveEpoch(directory.epoch().withLog());
             while (!directory.hasManager()) {
                 tryEnroll(directory, fabric, invitation, addresses, environment);
@@ -119,25 +132,15 @@ public final class FixedMembershipLauncher {
         }
     }
 
-    private FabricStateReplica openReplica(
-            DataDirectory directory, DataDirectory.EngineState engineState, ManagerDependencies environment)
+    private FabricStateReplica openReplica(DataDirectory directory, ManagerDependencies environment)
             throws IOException {
         if (directory.epoch().begun() && directory.isRaftDirectoryEmpty()) {
             throw new IOException("the Raft log is missing from " + directory.root()
                     + "; delete the directory, and this member will rejoin the others");
         }
         directory.saveEngine(engineState);
-        Map<String, InetSocketAddress> addresses = members.stream()
-                .collect(Collectors.toMap(
-                        HostPort::toString,
-                        member -> InetSocketAddress.createUnresolved(member.host(), settings.replicationPort())));
-        ReplicationEngine.Config config = new ReplicationEngine.Config(
-                directory.raftDirectory(),
-                engineState.self(),
-                addresses,
-                new InetSocketAddress(settings.bind(), settings.replicationPort()),
-                secret);
-        return FixedMembershipLog.openReplica(engine.open(config), environment.clock(), environment.featureLevel());
+        AtomicFiles.createDirectory(DataDirectory.raftDirectory(dataDirectory));
+        return FixedMembershipLog.openReplica(logFactory.get(), environment.clock(), environment.featureLevel());
     }
 
     /** Makes one attempt to become a manager. The log keeps running after a failure, because others need its vote. */
@@ -170,9 +173,9 @@ public final class FixedMembershipLauncher {
             return;
         }
         discovery.setUninitialized(true);
-        Optional<Invitation> invitation = earlierInvitation.isPresent() ? earlierInvitation : discovery.find(true);
-        if (invitation.isEmpty() && !settings.apiAddress().equals(members.get(0))) {
-            throw new IOException("waiting for " + members.get(0) + " to bootstrap the cluster");
+        Optional<Invitation> invitation = earlierInvitation.isPresent() ? earlierInvitation : discovery.find();
+        if (invitation.isEmpty() && !settings.apiAddress().equals(firstMember)) {
+            throw new IOException("waiting for " + firstMember + " to bootstrap the cluster");
         }
         directory.eraseIdentity(settings);
         if (invitation.isEmpty()) {

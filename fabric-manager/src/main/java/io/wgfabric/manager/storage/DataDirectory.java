@@ -150,6 +150,10 @@ public final class DataDirectory implements AutoCloseable {
         return root.resolve(OPERATOR);
     }
 
+    public static Path raftDirectory(Path root) {
+        return root.resolve(RAFT);
+    }
+
     public static Path nodeDirectory(Path root) {
         return root.resolve(NODE);
     }
