@@ -10,7 +10,7 @@
   </parent>
 
   <artifactId>examples</artifactId>
-  <description>Example application that embeds the library: a store for edge devices, on the JDK HTTP server and on Spring Boot.</description>
+  <description>Example application that embeds the library: a store for edge devices, on the JDK HTTP server, on Spring Boot, and on Javalin with jgroups-raft.</description>
 
   <properties>
     <!-- Spring needs commons-logging, which is banned in the library modules. -->
@@ -26,6 +26,14 @@
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-manager</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-jgroups</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>javalin-adapter</artifactId>
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>

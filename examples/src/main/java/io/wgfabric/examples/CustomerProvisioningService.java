@@ -1,5 +1,7 @@
 package io.wgfabric.examples;
 
+import io.wgfabric.api.net.Prefix;
+import java.util.stream.Stream;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.UnavailableException;
@@ -50,15 +52,18 @@ final class CustomerProvisioningService {
     }
 
     /**
-     * Starts this process's embedded manager. Members on separate machines can all use the same environment variables.
+     * Configures this process's embedded manager. Members on separate machines can all use the same environment variables.
      */
-    static EmbeddedManager startManager() {
+    static EmbeddedManager.Builder managerBuilder() {
         EmbeddedManager.Builder builder = EmbeddedManager.builder(
                 Path.of(requireEnv("FABRIC_DATA")),
                 List.of(requireEnv("SHOP_MEMBERS").split(",", -1)),
                 requireEnv("SHOP_SECRET"));
         Optional.ofNullable(System.getenv("SHOP_SELF")).ifPresent(builder::self);
-        return (System.getenv("SHOP_WITHOUT_HUB") == null ? builder.tunnel() : builder).start();
+        Optional.ofNullable(System.getenv("SHOP_POOLS"))
+                .map(pools -> Stream.of(pools.split(",", -1)).map(Prefix::parse).toList())
+                .ifPresent(builder::pools);
+        return System.getenv("SHOP_WITHOUT_HUB") == null ? builder.tunnel() : builder;
     }
 
     static String requireEnv(String name) {

@@ -34,7 +34,7 @@ public final class JdkHttpsServerExample {
     public static void main(String[] arguments) throws IOException {
         // The JDK server enables Nagle's algorithm by default, which delays small responses.
         System.setProperty("sun.net.httpserver.nodelay", "true");
-        EmbeddedManager manager = CustomerProvisioningService.startManager();
+        EmbeddedManager manager = CustomerProvisioningService.managerBuilder().start();
         Runtime.getRuntime().addShutdownHook(new Thread(manager::close));
         HttpsServer server = HttpsServer.create(manager.address(), 1_000);
         server.setHttpsConfigurator(JdkHttpServerAdapter.tls(manager.tls().context()));

@@ -38,7 +38,7 @@ public class SpringBootExample {
     /** Starts the embedded manager, which Spring closes on shutdown. */
     @Bean
     EmbeddedManager manager() {
-        return CustomerProvisioningService.startManager();
+        return CustomerProvisioningService.managerBuilder().start();
     }
 
     @RestController

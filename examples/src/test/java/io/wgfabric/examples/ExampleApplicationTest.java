@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests both example applications on loopback. {@link ExampleEndToEndTest} tests them with real agents. */
+/** Tests the example applications on loopback. {@link ExampleEndToEndTest} tests them with real agents. */
 @Tag("host")
 class ExampleApplicationTest {
     private static FabricCluster start(Class<?> application, int members) {
@@ -50,6 +50,13 @@ class ExampleApplicationTest {
     @Test
     void springShopSellsBoxAndSerializesAddressAsText(@TempDir Path directory) throws IOException {
         try (FabricCluster shop = start(SpringBootExample.class, 1)) {
+            assertSellsBox(shop.node("m1"), directory);
+        }
+    }
+
+    @Test
+    void javalinShopSellsBoxOnJGroupsRaft(@TempDir Path directory) throws IOException {
+        try (FabricCluster shop = start(JavalinJGroupsExample.class, 1)) {
             assertSellsBox(shop.node("m1"), directory);
         }
     }
