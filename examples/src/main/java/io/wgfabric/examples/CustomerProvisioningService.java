@@ -1,7 +1,5 @@
 package io.wgfabric.examples;
 
-import io.wgfabric.api.net.Prefix;
-import java.util.stream.Stream;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.UnavailableException;
@@ -9,6 +7,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.TokenIssuer;
@@ -23,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**

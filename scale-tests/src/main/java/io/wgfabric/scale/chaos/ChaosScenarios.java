@@ -45,11 +45,13 @@ final class ChaosScenarios {
 
     private ChaosScenarios() {}
 
-    /** Runs the workload under random faults of all types for the given duration. */
-    static void randomFaults(int managers, Duration duration, long seed) throws InterruptedException {
+    /** Runs the workload under random faults of all types that the engine supports for the given duration. */
+    static void randomFaults(ChaosEngine engine, int managers, Duration duration, long seed)
+            throws InterruptedException {
         // Keep one host more than is ever in use, so that a replacement does not have to wait.
-        int machines = 6;
-        try (var harness = new ChaosTestHarness("chaos-" + managers, machines, seed, duration, thinkTime(duration))) {
+        int machines = engine.hasFixedMembers() ? managers : 6;
+        try (var harness = new ChaosTestHarness(
+                engine, engine.runName + "-" + managers, machines, seed, duration, thinkTime(duration))) {
             var faults = new RandomFaultScheduler(harness.cluster, harness.recorder, duration, seed);
             List<FabricNode> hosts = harness.cluster.spareHosts();
             hosts.forEach(host -> ClockSkewInjector.install(host.host()));

@@ -2,14 +2,11 @@ package io.wgfabric.scale.chaos;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ClockSkewInjector;
 import io.wgfabric.simulation.machine.DebianPackageInstaller;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.netns.LinkFaultInjector;
@@ -55,20 +52,23 @@ final class ChaosTestHarness implements AutoCloseable {
     });
     private volatile Supplier<String> activeFaults = () -> "";
 
-    /** Creates {@code machines} hosts without starting any manager. */
+    /** Creates {@code machines} hosts for the built-in engine without starting any manager. */
     ChaosTestHarness(String name, int machines, long seed, Duration plannedDuration, Duration thinkTime) {
+        this(ChaosEngine.BUILT_IN, name, machines, seed, plannedDuration, thinkTime);
+    }
+
+    ChaosTestHarness(
+            ChaosEngine engine, String name, int machines, long seed, Duration plannedDuration, Duration thinkTime) {
         this.name = name;
         this.seed = seed;
         System.out.println("==> " + name + ": seed " + seed);
         DebianPackageInstaller.ensureInstalled(
                 Map.of("nft", "nftables", "mkfs.ext4", "e2fsprogs"), System.out::println);
-        String snapshotOption = "-D" + ReplicatedLogFactory.SNAPSHOT_ENTRIES_PROPERTY + "="
-                + (plannedDuration.compareTo(SHORT_RUN) <= 0 ? SHORT_RUN_SNAPSHOT_ENTRIES : LONG_RUN_SNAPSHOT_ENTRIES);
-        cluster = new ChaosCluster(FabricCluster.of(machines, 0)
-                .withEngine(FabricCluster.Engine.NETNS)
-                .withoutTunnels()
-                .withJvmOptions(ExternalCommandRunner.args(JavaCommandLineBuilder.FAST_STARTUP, snapshotOption))
-                .startEmpty());
+        int snapshotEntries =
+                plannedDuration.compareTo(SHORT_RUN) <= 0 ? SHORT_RUN_SNAPSHOT_ENTRIES : LONG_RUN_SNAPSHOT_ENTRIES;
+        FabricCluster.Builder builder = FabricCluster.of(machines, 0).withEngine(FabricCluster.Engine.NETNS);
+        cluster = new ChaosCluster(
+                engine, engine.configure(builder, snapshotEntries).startEmpty());
         for (int i = 0; i < machines; i++) {
             LinkFaultInjector.shrinkSendBuffers(
                     cluster.fabric.createNode(NodeRole.MGMT).host());

@@ -156,6 +156,7 @@ final class RandomFaultScheduler {
     private boolean tryStartFault(FaultType type) {
         boolean changesAddress = type == FaultType.CHANGE_ADDRESS || type == FaultType.CHANGE_ALL_ADDRESSES;
         if ((changesAddress && !FaultInjector.RARE_FAULTS)
+                || (cluster.engine.hasFixedMembers() && (changesAddress || type.changesMembership()))
                 || (type == FaultType.CLOCK && ClockSkewInjector.library().isEmpty())) {
             return true;
         }

@@ -25,6 +25,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,7 +34,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -78,6 +78,11 @@ public final class FabricCluster implements AutoCloseable {
         List<String> command(LocalTestHost self, List<Address> addresses);
     }
 
+    /** Prepares a manager's machine to run an application, given the addresses of all instances. */
+    interface AppInstaller {
+        void install(TestNetwork network, TestHost machine, List<Address> addresses);
+    }
+
     /** Configures and starts a {@link FabricCluster}. Not thread-safe. */
     public static final class Builder {
         private final int managers;
@@ -93,7 +98,7 @@ public final class FabricCluster implements AutoCloseable {
 
         @Nullable Path launcher;
 
-        @Nullable EmbeddedApp embeddedApp;
+        @Nullable AppInstaller appInstaller;
 
         Pattern readyPattern = Pattern.compile("");
 
@@ -125,8 +130,8 @@ public final class FabricCluster implements AutoCloseable {
         }
 
         /**
-         * Sets the nodes' JVM options, by default {@link JavaCommandLineBuilder#FAST_STARTUP}. Not supported for
-         * containers.
+         * Sets the nodes' JVM options, by default {@link JavaCommandLineBuilder#FAST_STARTUP}. In containers, they apply only
+         * to an embedding application.
          */
         public Builder withJvmOptions(List<String> options) {
             jvmOptions = List.copyOf(options);
@@ -147,7 +152,39 @@ public final class FabricCluster implements AutoCloseable {
          * @param readyMessage the text that the application prints when it is ready; empty to skip the wait
          */
         public Builder withEmbeddedApp(String readyMessage, EmbeddedApp app) {
-            embeddedApp = app;
+            return withApp(readyMessage, (network, machine, addresses) -> {
+                if (!(machine instanceof LocalTestHost local)) {
+                    throw new IllegalStateException("a test cluster in Docker cannot run a command of this host;"
+                            + " pass the application's main class, or use withEngine(Engine.NETNS)");
+                }
+                local.setCommand(app.command(local, addresses));
+            });
+        }
+
+        /**
+         * Replaces each manager with a Java application from this JVM's class path that serves an {@code
+         * EmbeddedManager} on port 7443, with the data directory in {@code FABRIC_DATA}. Works with every engine, and
+         * the cluster's methods manage it like any other.
+         *
+         * @param readyMessage the text that the application prints when it is ready
+         * @param environment returns the application's environment variables, given the addresses of all instances
+         */
+        public Builder withEmbeddedApp(
+                String readyMessage, Class<?> mainClass, Function<List<Address>, Map<String, String>> environment) {
+            return withApp(readyMessage, (network, machine, addresses) -> {
+                if (machine instanceof LocalTestHost local) {
+                    local.setCommand(cliCommand());
+                }
+                machine.setApplication(
+                        network instanceof ContainerNetwork containers
+                                ? containers.javaCommand(jvmOptions, mainClass)
+                                : JavaCommandLineBuilder.forMainClass(jvmOptions, mainClass),
+                        environment.apply(addresses));
+            });
+        }
+
+        private Builder withApp(String readyMessage, AppInstaller installer) {
+            appInstaller = installer;
             readyPattern = Pattern.compile(readyMessage, Pattern.LITERAL);
             return this;
         }
@@ -176,16 +213,21 @@ public final class FabricCluster implements AutoCloseable {
             return this;
         }
 
+        List<String> cliCommand() {
+            return launcher == null
+                    ? JavaCommandLineBuilder.fabric(jvmOptions)
+                    : JavaCommandLineBuilder.launcher(launcher.toString(), List.of());
+        }
+
         boolean hasTunnels() {
             return tunnels && engine != Engine.PROCESS;
         }
 
         /** Creates the network without any nodes, for tests that add the nodes themselves. */
         public FabricCluster startEmpty() {
-            if (engine == Engine.DOCKER && (!tunnels || embeddedApp != null)) {
+            if (engine == Engine.DOCKER && !tunnels) {
                 throw new IllegalStateException(
-                        "a test cluster in Docker cannot embed an application or disable tunnels;"
-                                + " use withEngine(Engine.NETNS)");
+                        "a test cluster in Docker cannot disable tunnels; use withEngine(Engine.NETNS)");
             }
             if (engine == Engine.PROCESS && peers > 0) {
                 throw new IllegalStateException("a test cluster of plain processes supports only managers, not peers;"
@@ -209,8 +251,9 @@ public final class FabricCluster implements AutoCloseable {
         public FabricCluster start() {
             FabricCluster cluster = startEmpty();
             try {
-                if (embeddedApp != null) {
-                    cluster.startEmbedded(embeddedApp);
+                if (appInstaller != null) {
+                    IntStream.range(0, managers).forEach(number -> cluster.createNode(NodeRole.MGMT));
+                    cluster.startEmbeddedApp();
                 }
                 while (cluster.managers().size() < managers) {
                     cluster.addManager();
@@ -319,13 +362,15 @@ public final class FabricCluster implements AutoCloseable {
         return node;
     }
 
-    private void startEmbedded(EmbeddedApp embeddedApp) {
-        List<Address> addresses = Stream.generate(
-                        () -> createNode(NodeRole.MGMT).address())
-                .limit(config.managers)
-                .toList();
-        nodes.forEach(node -> node.local().setCommand(embeddedApp.command(node.local(), addresses)));
-        restart(nodes);
+    /**
+     * Starts the embedding application on all managers that {@link #createNode} has created, and waits until they are
+     * ready. Only for a cluster from {@link Builder#startEmpty}.
+     */
+    public void startEmbeddedApp() {
+        AppInstaller installer = Objects.requireNonNull(config.appInstaller, "the cluster has no embedded application");
+        List<Address> addresses = managers().stream().map(FabricNode::address).toList();
+        managers().forEach(node -> installer.install(network, node.machine(), addresses));
+        restart(managers());
     }
 
     /** Adds a manager to the cluster. The first one bootstraps the cluster; later ones join with a single-use token. */

@@ -53,10 +53,7 @@ public final class FabricNode {
         this.config = config;
         name = machine.name();
         if (machine instanceof LocalTestHost local && !isEmbedded()) {
-            local.setCommand(
-                    config.launcher == null
-                            ? JavaCommandLineBuilder.fabric(config.jvmOptions)
-                            : JavaCommandLineBuilder.launcher(config.launcher.toString(), List.of()));
+            local.setCommand(config.cliCommand());
         }
     }
 
@@ -115,7 +112,7 @@ public final class FabricNode {
     }
 
     private boolean isEmbedded() {
-        return manager && config.embeddedApp != null;
+        return manager && config.appInstaller != null;
     }
 
     private String subcommand() {

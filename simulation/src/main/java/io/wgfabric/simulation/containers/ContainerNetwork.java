@@ -7,6 +7,8 @@ import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.machine.TestHost;
 import io.wgfabric.simulation.machine.TestNetwork;
+import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,11 +24,15 @@ import org.opentest4j.TestAbortedException;
 public final class ContainerNetwork extends TestNetwork {
     private static final AtomicInteger COUNTER = new AtomicInteger();
 
+    /** The directory at which an application's container finds the class path of this JVM. */
+    static final String CLASS_PATH_MOUNT = "/opt/application";
+
     private final String id = "wgfabric-" + ProcessHandle.current().pid() + "-" + COUNTER.incrementAndGet();
     private final DockerBridge underlay = DockerBridge.create(id, DockerEngine.labels(id));
     private final List<ContainerTestHost> machines = new ArrayList<>();
     private final String tag;
     private final boolean privileged;
+    private final List<String> mountedClassPath = new ArrayList<>();
 
     private ContainerNetwork(String tag, boolean privileged, Path logDirectory) {
         super(logDirectory);
@@ -73,6 +79,31 @@ public final class ContainerNetwork extends TestNetwork {
 
     String image(NodeRole role) {
         return image(role, tag);
+    }
+
+    /**
+     * Returns the command that runs a main class from this JVM's class path in a container, on the image's Java
+     * runtime. That runtime has only the JDK modules that a manager needs. Pass the command to {@link
+     * TestHost#setApplication}.
+     */
+    public synchronized List<String> javaCommand(List<String> options, Class<?> mainClass) {
+        if (mountedClassPath.isEmpty()) {
+            Path copies = TestFileUtils.createDirectories(classPathDirectory());
+            for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+                Path source = Path.of(entry);
+                if (!entry.isEmpty() && Files.exists(source)) {
+                    String name = mountedClassPath.size() + "-" + source.getFileName();
+                    TestFileUtils.copyRecursively(source, copies.resolve(name));
+                    mountedClassPath.add(CLASS_PATH_MOUNT + "/" + name);
+                }
+            }
+        }
+        return ExternalCommandRunner.args(
+                "/opt/fabric/java/bin/java", options, "-cp", String.join(":", mountedClassPath), mainClass.getName());
+    }
+
+    Path classPathDirectory() {
+        return directory().resolve("class-path");
     }
 
     DockerBridge underlay() {

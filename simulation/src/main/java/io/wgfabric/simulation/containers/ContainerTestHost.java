@@ -6,18 +6,23 @@ import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.exception.DockerException;
 import com.github.dockerjava.api.exception.InternalServerErrorException;
+import com.github.dockerjava.api.model.AccessMode;
+import com.github.dockerjava.api.model.Bind;
 import com.github.dockerjava.api.model.Capability;
 import com.github.dockerjava.api.model.Device;
 import com.github.dockerjava.api.model.HealthCheck;
 import com.github.dockerjava.api.model.HostConfig;
+import com.github.dockerjava.api.model.Volume;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestHost;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -62,13 +67,18 @@ final class ContainerTestHost extends TestHost {
     private final GenericContainer<?> container;
     private final DockerBridge underlay;
     private final Address address;
+    private final Path classPathDirectory;
     private volatile @Nullable PersistentShell shell;
     private volatile int outputOffset;
+
+    /** The owner of the data directory, as which one-off {@code fabric} commands run. */
+    private volatile String user = "fabric";
 
     ContainerTestHost(ContainerNetwork network, String name, NodeRole role, Address address) {
         super(name, "/tmp/lab");
         this.address = address;
         underlay = network.underlay();
+        classPathDirectory = network.classPathDirectory();
         container = new GenericContainer<>(DockerImageName.parse(network.image(role)));
         container
                 .withImagePullPolicy(image -> false)
@@ -111,8 +121,20 @@ final class ContainerTestHost extends TestHost {
         return address;
     }
 
+    /** Replaces the image's entry point. The application runs as root. */
+    @Override
+    public void setApplication(List<String> command, Map<String, String> environment) {
+        user = "root";
+        Bind classPath =
+                new Bind(classPathDirectory.toString(), new Volume(ContainerNetwork.CLASS_PATH_MOUNT), AccessMode.ro);
+        container.withEnv(environment).withCreateContainerCmdModifier(create -> {
+            create.withEntrypoint(ExternalCommandRunner.args("/usr/bin/tini", "--", command));
+            Objects.requireNonNull(create.getHostConfig()).withBinds(classPath);
+        });
+    }
+
     /**
-     * Starts the container with the image's default entry point. The arguments are ignored. The node bootstraps, joins
+     * Starts the container, by default with the image's entry point. The arguments are ignored. The node bootstraps, joins
      * or resumes depending on its token and data directory. The token is passed in a root-only file so that it never
      * appears in Docker API responses.
      */
@@ -164,7 +186,7 @@ final class ContainerTestHost extends TestHost {
 
     @Override
     public ExternalCommandRunner.Result runProgram(List<String> arguments) {
-        return exec("fabric", ExternalCommandRunner.args("fabric", arguments));
+        return exec(user, ExternalCommandRunner.args("fabric", arguments));
     }
 
     /** Runs a command in the container. Uses the persistent shell, or {@code docker exec} if that shell is busy. */
@@ -212,7 +234,7 @@ final class ContainerTestHost extends TestHost {
                 "'" + command.get(0) + "' on " + this + " timed out after " + COMMAND_TIMEOUT.toSeconds() + " s");
     }
 
-    private ExternalCommandRunner.Result exec(String user, List<String> command) {
+    private ExternalCommandRunner.Result exec(String asUser, List<String> command) {
         ToStringConsumer out = new ToStringConsumer();
         ToStringConsumer err = new ToStringConsumer();
         try (FrameConsumerResultCallback frames = new FrameConsumerResultCallback()) {
@@ -221,7 +243,7 @@ final class ContainerTestHost extends TestHost {
             String execId = client().execCreateCmd(container.getContainerId())
                     .withAttachStdout(true)
                     .withAttachStderr(true)
-                    .withUser(user)
+                    .withUser(asUser)
                     .withCmd(command.toArray(String[]::new))
                     .exec()
                     .getId();

@@ -4,6 +4,7 @@ import io.wgfabric.api.net.Address;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,6 +17,8 @@ public class LocalTestHost extends TestHost {
     private final Address address;
     private final Path disk;
     private volatile List<String> mainCommand = List.of();
+    private volatile List<String> application = List.of();
+    private volatile Map<String, String> applicationEnvironment = Map.of();
     private volatile List<String> wrapper = List.of();
     private volatile @Nullable Process process;
     private volatile long outputOffset;
@@ -52,6 +55,12 @@ public class LocalTestHost extends TestHost {
     /** Sets the command that runs the program under test. {@link #start} appends the arguments. */
     public final void setCommand(List<String> command) {
         mainCommand = List.copyOf(command);
+    }
+
+    @Override
+    public final void setApplication(List<String> command, Map<String, String> environment) {
+        application = List.copyOf(command);
+        applicationEnvironment = Map.copyOf(environment);
     }
 
     /**
@@ -102,7 +111,10 @@ public class LocalTestHost extends TestHost {
         logEvent("Starting");
         outputOffset = logFile().toFile().length();
         paused = false;
-        process = spawn(environment, logFile(), ExternalCommandRunner.args(wrapper, mainCommand, arguments));
+        Map<String, String> variables = new HashMap<>(applicationEnvironment);
+        variables.putAll(environment);
+        List<String> command = application.isEmpty() ? mainCommand : application;
+        process = spawn(variables, logFile(), ExternalCommandRunner.args(wrapper, command, arguments));
     }
 
     /** Appends a timestamped test event to the machine's log. */

@@ -73,4 +73,15 @@ public final class TestFileUtils {
             throw new TestClusterException("cannot remove " + directory + ": " + e.getMessage(), e);
         }
     }
+
+    /** Copies a file, or a directory with its contents, to a path that does not exist yet. */
+    public static void copyRecursively(Path source, Path target) {
+        try (Stream<Path> files = Files.walk(source)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, target.resolve(source.relativize(file)));
+            }
+        } catch (IOException e) {
+            throw new TestClusterException("cannot copy " + source + " to " + target + ": " + e.getMessage(), e);
+        }
+    }
 }

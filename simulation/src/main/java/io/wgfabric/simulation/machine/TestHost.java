@@ -39,6 +39,12 @@ public abstract class TestHost {
     /** Runs the main executable as a one-off command, such as {@code fabric status}, and waits for it to exit. */
     public abstract ExternalCommandRunner.Result runProgram(List<String> arguments);
 
+    /**
+     * Makes {@link #start} run this command with these environment variables, instead of the main executable. Call it
+     * before the first start.
+     */
+    public abstract void setApplication(List<String> command, Map<String, String> environment);
+
     /** Starts the program under test on this machine. Keeps files from earlier runs. Does not wait for readiness. */
     public abstract void start(Map<String, String> environment, List<String> arguments);
 
