@@ -3,7 +3,7 @@ package io.wgfabric.jgroups;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.security.MessageDigest;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
@@ -77,7 +77,7 @@ final class Membership {
 
     /** Returns the Raft ID in an address, or null if the address does not belong to a member of this cluster. */
     @Nullable String idOf(@Nullable Address address) {
-        if (!(address instanceof ExtendedUUID uuid) || !Arrays.equals(fingerprint, uuid.get(FINGERPRINT_KEY))) {
+        if (!(address instanceof ExtendedUUID uuid) || !MessageDigest.isEqual(fingerprint, uuid.get(FINGERPRINT_KEY))) {
             return null;
         }
         byte[] bytes = uuid.get(RAFT.raft_id_key);

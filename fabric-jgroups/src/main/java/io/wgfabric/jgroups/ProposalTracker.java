@@ -65,7 +65,7 @@ final class ProposalTracker {
     private @Nullable String noQuorumReason;
     private @Nullable String stopReason;
 
-    /** The way to the leader of a term. {@code sender} returns false if a proposal did not leave this member. */
+    /** The leader of a term. {@code sender} returns false if a proposal did not leave this member. */
     record Leader(long term, Predicate<Proposal> sender) {}
 
     /** @param callbacks completes the futures, so that callers' code never runs under a lock */
@@ -112,9 +112,15 @@ final class ProposalTracker {
     /**
      * Sends waiting proposals, or fails them.
      *
+     * @param newAppliedTerm the term of the last entry that was applied or restored from a snapshot
      * @param newNoQuorumReason the error message if waiting for a leader is pointless, otherwise null
      */
-    synchronized void update(@Nullable Leader newLeader, @Nullable String newNoQuorumReason) {
+    synchronized void update(long newAppliedTerm, @Nullable Leader newLeader, @Nullable String newNoQuorumReason) {
+        if (newAppliedTerm > appliedTerm) {
+            appliedTerm = newAppliedTerm;
+            pending.values().forEach(request -> request.sentInTerm = UNSENT);
+            hasUnsent = true;
+        }
         leader = newLeader;
         noQuorumReason = newNoQuorumReason;
         if (newNoQuorumReason != null) {
@@ -130,14 +136,6 @@ final class ProposalTracker {
                     send(request);
                 }
             }
-        }
-    }
-
-    synchronized void onTermApplied(long term) {
-        if (term > appliedTerm) {
-            appliedTerm = term;
-            pending.values().forEach(request -> request.sentInTerm = UNSENT);
-            hasUnsent = true;
         }
     }
 

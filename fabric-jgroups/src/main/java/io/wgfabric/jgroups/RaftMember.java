@@ -27,6 +27,7 @@ import org.jgroups.JChannel;
 import org.jgroups.Message;
 import org.jgroups.Receiver;
 import org.jgroups.fork.ForkChannel;
+import org.jgroups.protocols.FORK;
 import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.util.DefaultThreadFactory;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /** A started member: its storage, its threads, and the Raft protocols on a fork of the main channel. Thread-safe. */
 final class RaftMember {
     private static final System.Logger LOG = System.getLogger(RaftMember.class.getName());
-    private static final String FORK_ID = "wgf";
+    static final String FORK_ID = "wgf";
     private static final int CALLBACK_THREADS = 4;
     /** How long a majority must be missing from the view before proposals fail without waiting. */
     private static final Duration QUORUM_GRACE = Duration.ofSeconds(2);
@@ -86,6 +87,9 @@ final class RaftMember {
         this.main = main;
         this.replica = replica;
         this.listeners = listeners;
+        if (main.channel().getProtocolStack().<FORK>findProtocol(FORK.class).get(FORK_ID) != null) {
+            throw new IOException("another log is running on this JChannel; give each log its own channel");
+        }
         timer.setRemoveOnCancelPolicy(true);
         storage = DurableLog.open(directory, membership.owner(), listeners::metrics, this::halt);
         leadership = new Leadership(Role.FOLLOWER, null, storage.currentTerm());
@@ -149,6 +153,8 @@ final class RaftMember {
             }
             if (raftAddress == null && channel.isConnected()) {
                 fork.connect(membership.cluster());
+                // Otherwise the fork copies a disconnected state, and closing it leaves its protocols running.
+                channel.removeChannelListener(fork);
                 raftAddress = fork.getAddress();
                 filter.open(
                         channel.getProtocolStack().<GMS>findProtocol(GMS.class).view());
@@ -167,9 +173,11 @@ final class RaftMember {
         Role role = raft.isLeader() ? Role.LEADER : election.isVotingThreadRunning() ? Role.CANDIDATE : Role.FOLLOWER;
         var previous = leadership;
         var current = new Leadership(role, leader, raft.currentTerm());
-        leadership = current;
         proposals.update(
-                leader == null ? null : new ProposalTracker.Leader(current.term(), redirect::send), noQuorumReason());
+                storage.termAt(raft.commitIndex()),
+                leader == null ? null : new ProposalTracker.Leader(current.term(), redirect::send),
+                noQuorumReason());
+        leadership = current;
         if (!current.equals(previous)) {
             listeners.statusChanged();
         }

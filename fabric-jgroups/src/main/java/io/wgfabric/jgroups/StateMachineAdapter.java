@@ -56,7 +56,6 @@ final class StateMachineAdapter implements StateMachine {
             boolean isCommand = valid && proposal.kind() == Proposal.Kind.COMMAND;
             byte[] result = isCommand ? replica.apply(index, proposal.command()) : new byte[0];
             appliedIndex = index;
-            proposals.onTermApplied(term);
             if (valid) {
                 proposals.onApplied(proposal, result);
             }

@@ -1,6 +1,8 @@
 package io.wgfabric.jgroups;
 
+import java.io.EOFException;
 import java.io.FilterInputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -106,11 +108,13 @@ final class TlsSocketFactory extends DefaultSocketFactory {
                 @Override
                 public int read(byte[] buffer, int offset, int length) throws IOException {
                     try {
-                        return super.read(buffer, offset, length);
+                        int count = super.read(buffer, offset, length);
+                        if (count < 0) {
+                            throw new EOFException("closed by the peer");
+                        }
+                        return count;
                     } catch (IOException e) {
-                        TlsSocket.this.close();
-                        // JGroups treats this type as an ordinary disconnect.
-                        throw (IOException) new SocketException(e.getMessage()).initCause(e);
+                        throw abort(e);
                     }
                 }
             };
@@ -119,7 +123,27 @@ final class TlsSocketFactory extends DefaultSocketFactory {
         @Override
         public OutputStream getOutputStream() throws IOException {
             SSLSocket layer = tls;
-            return layer == null ? super.getOutputStream() : layer.getOutputStream();
+            if (layer == null) {
+                return super.getOutputStream();
+            }
+            return new FilterOutputStream(layer.getOutputStream()) {
+                @Override
+                public void write(byte[] buffer, int offset, int length) throws IOException {
+                    try {
+                        out.write(buffer, offset, length);
+                    } catch (IOException e) {
+                        throw abort(e);
+                    }
+                }
+            };
+        }
+
+        /** Closes the socket and returns an exception of the type that JGroups treats as an ordinary disconnect. */
+        private SocketException abort(IOException cause) {
+            Util.close(this);
+            var disconnect = new SocketException(cause.getMessage());
+            disconnect.initCause(cause);
+            return disconnect;
         }
     }
 

@@ -21,6 +21,7 @@ class ConstantTimeComparisonTest {
             "fabric-api",
             "fabric-core",
             "fabric-raft",
+            "fabric-jgroups",
             "fabric-agent",
             "fabric-manager",
             "javalin-adapter",
