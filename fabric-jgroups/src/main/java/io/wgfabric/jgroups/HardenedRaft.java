@@ -139,6 +139,9 @@ final class HardenedRaft extends RAFT {
         List<Request> proposals = new ArrayList<>();
         requests.forEach(request -> (request instanceof DownRequest ? proposals : messages).add(request));
         synchronized (election) {
+            if (machine.isStopped()) {
+                return;
+            }
             super.process(messages);
             if (isLeader() && storage.termAt(last_appended) != currentTerm()) {
                 byte[] noop = Proposal.noop(currentTerm()).encode();
@@ -179,7 +182,7 @@ final class HardenedRaft extends RAFT {
     @Override
     protected RAFT commitLogTo(long index, boolean serializeResponse) {
         boolean olderTerm = isLeader() && storage.termAt(Math.min(index, last_appended)) != currentTerm();
-        return olderTerm ? this : super.commitLogTo(index, serializeResponse);
+        return olderTerm || machine.isStopped() ? this : super.commitLogTo(index, serializeResponse);
     }
 
     @Override

@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jgroups.Address;
 import org.jgroups.protocols.raft.RAFT;
@@ -38,9 +39,7 @@ final class Membership {
             throw new IllegalArgumentException("members must be at most " + MAX_MEMBERS
                     + " distinct Raft IDs that include '" + self + "', but is " + members);
         }
-        long hash = java.util
-                .UUID
-                .nameUUIDFromBytes((cluster + this.members).getBytes(UTF_8))
+        long hash = UUID.nameUUIDFromBytes((cluster + this.members).getBytes(UTF_8))
                 .getLeastSignificantBits();
         this.fingerprint = ByteBuffer.allocate(Long.BYTES).putLong(hash).array();
     }

@@ -36,6 +36,11 @@ final class StateMachineAdapter implements StateMachine {
         stopped = true;
     }
 
+    /** Thread-safe. */
+    boolean isStopped() {
+        return stopped;
+    }
+
     /** Returns the index of the last entry that was applied, not counting snapshots. Thread-safe. */
     long appliedIndex() {
         return appliedIndex;

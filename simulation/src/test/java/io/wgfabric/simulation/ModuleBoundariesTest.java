@@ -66,6 +66,7 @@ final class ModuleBoundariesTest {
     void coreDoesNotDependOnRaftAgentOrServer() {
         assertNoDependency(
                 "io.wgfabric.core..",
+                "io.wgfabric.jgroups..",
                 "io.wgfabric.raft..",
                 "io.wgfabric.agent..",
                 "io.wgfabric.manager..",
@@ -92,6 +93,20 @@ final class ModuleBoundariesTest {
     @Test
     void builtInEngineDoesNotDependOnJGroups() {
         assertNoDependency("io.wgfabric.raft..", "org.jgroups..", "io.wgfabric.jgroups..");
+    }
+
+    @Test
+    void jgroupsEngineDependsOnlyOnCoreAndApi() {
+        assertNoDependency(
+                "io.wgfabric.jgroups..",
+                "io.wgfabric.raft..",
+                "io.wgfabric.agent..",
+                "io.wgfabric.manager..",
+                "io.wgfabric.javalin..",
+                "io.wgfabric.cli..",
+                "io.wgfabric.simulation..",
+                "io.netty..",
+                "io.javalin..");
     }
 
     @Test
