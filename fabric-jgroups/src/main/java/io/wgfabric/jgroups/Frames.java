@@ -19,6 +19,7 @@ final class Frames {
     }
 
     /** Fills in the header of a buffer from {@link #allocate} and returns the frame. */
+    @SuppressWarnings("ByteBufferBackingArray")
     static byte[] finish(ByteBuffer frame) {
         byte[] bytes = frame.array();
         int length = bytes.length - HEADER_BYTES;

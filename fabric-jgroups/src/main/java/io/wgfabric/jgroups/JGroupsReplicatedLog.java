@@ -37,14 +37,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Members cannot be added or removed. To replace one, start it with the same ID and an empty directory while all
- *       others are running; it counts in elections again once it has caught up. A majority of empty directories forms a
- *       new cluster.
+ *       others are running; it counts in elections again once it has caught up. Acknowledged commands can be lost
+ *       otherwise: a majority of empty directories forms a new cluster, and an empty member follows even a leader that
+ *       has been replaced.
  *   <li>A {@link #barrier} is a log entry, so a linearizable read costs a synced write.
  *   <li>{@link #close} does not transfer leadership; the other members elect a new leader.
  *   <li>Members trust each other to state their own IDs.
  * </ul>
  *
- * <p>On the module path, add {@code --add-opens org.jgroups.raft/org.jgroups.protocols.raft.election=org.jgroups}.
+ * <p>On the module path, jgroups-raft needs these JVM options:
+ *
+ * <pre>
+ * --add-opens org.jgroups.raft/org.jgroups.protocols.raft=org.jgroups
+ * --add-opens org.jgroups.raft/org.jgroups.protocols.raft.election=org.jgroups
+ * </pre>
  *
  * <p>Thread-safe.
  */

@@ -39,8 +39,8 @@ final class Membership {
             throw new IllegalArgumentException("members must be at most " + MAX_MEMBERS
                     + " distinct Raft IDs that include '" + self + "', but is " + members);
         }
-        long hash = UUID.nameUUIDFromBytes((cluster + this.members).getBytes(UTF_8))
-                .getLeastSignificantBits();
+        long hash =
+                UUID.nameUUIDFromBytes((cluster + this.members).getBytes(UTF_8)).getLeastSignificantBits();
         this.fingerprint = ByteBuffer.allocate(Long.BYTES).putLong(hash).array();
     }
 

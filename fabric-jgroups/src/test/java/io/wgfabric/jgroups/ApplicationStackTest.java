@@ -4,7 +4,6 @@ import static io.wgfabric.core.log.contract.ReplicatedLogTestCluster.MEMBER_IDS;
 import static io.wgfabric.core.log.contract.ReplicatedLogTestCluster.TIMEOUT;
 import static io.wgfabric.core.log.contract.ReplicatedLogTestCluster.awaitUntil;
 import static io.wgfabric.core.log.contract.ReplicatedLogTestCluster.get;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;

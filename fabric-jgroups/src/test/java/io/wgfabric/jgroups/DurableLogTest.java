@@ -53,7 +53,8 @@ final class DurableLogTest {
     }
 
     private void assertReopenFails(String expected) {
-        String message = String.valueOf(assertThrows(IOException.class, this::reopen).getMessage());
+        String message =
+                String.valueOf(assertThrows(IOException.class, this::reopen).getMessage());
         assertTrue(message.contains(expected), message);
     }
 
@@ -194,7 +195,8 @@ final class DurableLogTest {
         writeSnapshot(4, 1);
         log.truncate(4);
 
-        assertEquals("newer", UTF_8.decode(Objects.requireNonNull(log.getSnapshot())).toString());
+        assertEquals(
+                "newer", UTF_8.decode(Objects.requireNonNull(log.getSnapshot())).toString());
     }
 
     @Test

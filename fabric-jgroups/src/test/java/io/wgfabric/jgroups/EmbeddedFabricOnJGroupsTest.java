@@ -5,14 +5,20 @@ import static io.wgfabric.core.log.contract.ReplicatedLogTestCluster.awaitUntil;
 import static io.wgfabric.core.log.contract.ReplicatedLogTestCluster.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.security.Actor; import io.wgfabric.api.common.RequestId; import io.wgfabric.api.CreateTokenRequest; import io.wgfabric.api.net.Prefix; import io.wgfabric.api.common.Bytes;  import java.util.Comparator; import java.util.Objects;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.TokenIssuer.IssuedToken;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -44,7 +50,8 @@ final class EmbeddedFabricOnJGroupsTest {
             for (Future<Boolean> started : threads.invokeAll(starts)) {
                 started.get();
             }
-            awaitUntil(() -> members.keySet().stream().anyMatch(log -> log.status().isLeader()));
+            awaitUntil(
+                    () -> members.keySet().stream().anyMatch(log -> log.status().isLeader()));
             JGroupsReplicatedLog leader = members.keySet().stream()
                     .max(Comparator.comparing(log -> log.status().isLeader()))
                     .orElseThrow();

@@ -56,8 +56,8 @@ final class MessageRaceTest {
     void start() throws Exception {
         replica = new CommandRecordingReplica();
         storage = DurableLog.open(directory, "c", () -> RaftLogMetricsListener.NONE, failures::add);
-        var proposals =
-                new ProposalTracker(new ScheduledThreadPoolExecutor(0), Runnable::run, () -> RaftLogMetricsListener.NONE);
+        var proposals = new ProposalTracker(
+                new ScheduledThreadPoolExecutor(0), Runnable::run, () -> RaftLogMetricsListener.NONE);
         election = new HardenedElection(storage);
         var machine = new StateMachineAdapter(replica, proposals, failures::add);
         raft = new HardenedRaft(membership, storage, election, machine, Runnable::run, () -> {});

@@ -24,11 +24,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jgroups.protocols.FORK;
 import org.jgroups.protocols.raft.AppendEntriesResponse;
 import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.protocols.raft.REDIRECT;
-import org.jgroups.stack.ProtocolStack;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,7 +59,8 @@ final class StockDefectsTest {
             Member leader = cluster.awaitLeader();
             CompletableFuture<byte[]> write = appendWithoutReplication(cluster, leader, "unreplicated");
 
-            get(CompletableFuture.anyOf(write, leader.log().barrier(SHORT_TIMEOUT).toCompletableFuture())
+            get(CompletableFuture.anyOf(
+                            write, leader.log().barrier(SHORT_TIMEOUT).toCompletableFuture())
                     .handle((result, failure) -> "ended"));
             cluster.stop(leader);
             cluster.drop(delivery -> false);
@@ -239,7 +238,7 @@ final class StockDefectsTest {
 
             cluster.stop(founder);
             String message = assertThrows(ReplicatedLogException.class, () -> cluster.start("a", MEMBER_IDS))
-                    .getMessage();
+                    .toString();
             assertTrue(message.contains("cannot change after the first start"), message);
         }
     }

@@ -143,8 +143,8 @@ final class TcpSecurityTest {
         SSLContext anonymous = SSLContext.getInstance("TLSv1.3");
         anonymous.init(null, new TrustManager[] {new TrustEveryone()}, null);
         Socket withoutKey = anonymous.getSocketFactory().createSocket(connect(address), "a", address.getPort(), true);
-        IOException refusal =
-                assertThrows(IOException.class, () -> withoutKey.getInputStream().read());
+        IOException refusal = assertThrows(
+                IOException.class, () -> withoutKey.getInputStream().read());
         assertTrue(refusal instanceof SSLException || refusal instanceof SocketException, refusal.toString());
 
         Socket oldest = connect(address);
