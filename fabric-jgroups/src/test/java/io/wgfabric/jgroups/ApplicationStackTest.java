@@ -50,7 +50,7 @@ final class ApplicationStackTest {
               <pbcast.NAKACK2/>
               <UNICAST3/>
               <raft.NO_DUPES/>
-              <pbcast.GMS print_local_addr="false" join_timeout="200"/>
+              <pbcast.GMS print_local_addr="false" join_timeout="30000"/>
               <raft.ELECTION2/>
               <raft.RAFT members="c,b,a" raft_id="${undefined.variable}" log_use_fsync="true"/>
               <raft.REDIRECT/>

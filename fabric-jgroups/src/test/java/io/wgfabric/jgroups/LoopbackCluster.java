@@ -72,7 +72,8 @@ final class LoopbackCluster implements AutoCloseable {
                 new NAKACK2().setXmitInterval(100).logDiscardMessages(false),
                 new UNICAST3().setXmitInterval(100),
                 new NO_DUPES(),
-                new GMS().printLocalAddress(false).setJoinTimeout(200)));
+                // NO_DUPES rejects a repeated join request, so the first one must not time out.
+                new GMS().printLocalAddress(false).setJoinTimeout(30_000)));
     }
 
     String name() {
