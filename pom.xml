@@ -687,6 +687,7 @@
                   <include>io.wgfabric.core.wire.ApiProblemType</include>
                   <include>io.wgfabric.core.wire.StatusResponse*</include>
                   <include>io.wgfabric.javalin.http.FabricPlugin*</include>
+                  <include>io.wgfabric.jgroups.JGroups*</include>
                   <include>io.wgfabric.core.EmbeddedFabric*</include>
                   <include>io.wgfabric.core.Tenant*</include>
                   <include>io.wgfabric.core.TokenIssuer*</include>
