@@ -60,6 +60,7 @@ final class CustomerProvisioningService {
                 List.of(requireEnv("SHOP_MEMBERS").split(",", -1)),
                 requireEnv("SHOP_SECRET"));
         Optional.ofNullable(System.getenv("SHOP_SELF")).ifPresent(builder::self);
+        Optional.ofNullable(System.getenv("FABRIC_NAME")).ifPresent(builder::name);
         Optional.ofNullable(System.getenv("SHOP_POOLS"))
                 .map(pools -> Stream.of(pools.split(",", -1)).map(Prefix::parse).toList())
                 .ifPresent(builder::pools);

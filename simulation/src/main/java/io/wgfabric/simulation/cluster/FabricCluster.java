@@ -1,5 +1,6 @@
 package io.wgfabric.simulation.cluster;
 
+import java.util.HashMap;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
@@ -163,7 +164,7 @@ public final class FabricCluster implements AutoCloseable {
 
         /**
          * Replaces each manager with a Java application from this JVM's class path that serves an {@code
-         * EmbeddedManager} on port 7443, with the data directory in {@code FABRIC_DATA}. Works with every engine, and
+         * EmbeddedManager} on port 7443, with the data directory in {@code FABRIC_DATA} and the node name in {@code FABRIC_NAME}. Works with every engine, and
          * the cluster's methods manage it like any other.
          *
          * @param readyMessage the text that the application prints when it is ready
@@ -175,11 +176,13 @@ public final class FabricCluster implements AutoCloseable {
                 if (machine instanceof LocalTestHost local) {
                     local.setCommand(cliCommand());
                 }
+                Map<String, String> variables = new HashMap<>(environment.apply(addresses));
+                variables.put("FABRIC_NAME", machine.name());
                 machine.setApplication(
                         network instanceof ContainerNetwork containers
                                 ? containers.javaCommand(jvmOptions, mainClass)
                                 : JavaCommandLineBuilder.forMainClass(jvmOptions, mainClass),
-                        environment.apply(addresses));
+                        variables);
             });
         }
 
