@@ -1,6 +1,5 @@
 package io.wgfabric.simulation.cluster;
 
-import java.util.HashMap;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
@@ -23,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
