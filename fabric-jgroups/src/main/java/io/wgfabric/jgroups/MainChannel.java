@@ -1,6 +1,7 @@
 package io.wgfabric.jgroups;
 
 import java.io.IOException;
+import java.net.BindException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +12,7 @@ import org.jgroups.conf.ProtocolConfiguration;
 import org.jgroups.conf.ProtocolStackConfigurator;
 import org.jgroups.fork.UnknownForkHandler;
 import org.jgroups.protocols.FORK;
+import org.jgroups.protocols.TP;
 import org.jgroups.stack.ProtocolStack;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +48,8 @@ final class MainChannel {
     static MainChannel borrowed(JChannel channel, Membership membership) {
         if (channel.isClosed()
                 || (channel.getAddress() != null && !membership.self().equals(membership.idOf(channel.getAddress())))) {
-            throw new IllegalArgumentException("the JChannel is closed or already connected; call build() before"
-                    + " JChannel.connect(), so that the channel's address carries the Raft ID");
+            throw new IllegalArgumentException("the JChannel is closed or already connected; build the log or start the"
+                    + " manager before JChannel.connect(), so that the channel's address carries the Raft ID");
         }
         return new MainChannel(channel, membership, false);
     }
@@ -89,6 +91,11 @@ final class MainChannel {
         while (owned && !channel.isConnected()) {
             try {
                 channel.connect(membership.cluster());
+            } catch (BindException e) {
+                TP transport = channel.getProtocolStack().getTransport();
+                throw new IOException("cannot listen on port " + transport.getBindPort() + " of "
+                        + transport.getBindAddress().getHostAddress() + "; check that the address is local and that no"
+                        + " other process uses the port, or choose another replication port on all members", e);
             } catch (Exception e) {
                 if (!(e instanceof SecurityException || e.getCause() instanceof SecurityException)) {
                     throw e;

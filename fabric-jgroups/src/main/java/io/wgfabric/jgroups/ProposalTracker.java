@@ -56,6 +56,7 @@ final class ProposalTracker {
     private final ScheduledExecutorService timer;
     private final Executor callbacks;
     private final Supplier<RaftLogMetricsListener> metrics;
+    private final Supplier<String> noLeaderReason;
 
     private long lastSequence;
     private long pendingBytes;
@@ -68,11 +69,15 @@ final class ProposalTracker {
     /** The leader of a term. {@code sender} returns false if a proposal did not leave this member. */
     record Leader(long term, Predicate<Proposal> sender) {}
 
-    /** @param callbacks completes the futures, so that callers' code never runs under a lock */
-    ProposalTracker(ScheduledExecutorService timer, Executor callbacks, Supplier<RaftLogMetricsListener> metrics) {
+    /**
+     * @param callbacks completes the futures, so that callers' code never runs under a lock
+     * @param noLeaderReason the error message for a proposal that times out without a leader
+     */
+    ProposalTracker(ScheduledExecutorService timer, Executor callbacks, Supplier<RaftLogMetricsListener> metrics, Supplier<String> noLeaderReason) {
         this.timer = timer;
         this.callbacks = callbacks;
         this.metrics = metrics;
+        this.noLeaderReason = noLeaderReason;
     }
 
     synchronized CompletableFuture<byte[]> propose(Proposal.Kind kind, byte[] command, Duration timeout) {
@@ -178,8 +183,7 @@ final class ProposalTracker {
             fail(
                     request,
                     leader == null && !request.mayTakeEffect()
-                            ? ReplicatedLogException.noQuorum(
-                                    "no Raft leader was elected in time; check that a majority of members is running")
+                            ? ReplicatedLogException.noQuorum(noLeaderReason.get())
                             : failure(request, "a Raft quorum did not respond in time"));
         }
     }

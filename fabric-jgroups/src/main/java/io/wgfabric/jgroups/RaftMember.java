@@ -93,7 +93,7 @@ final class RaftMember {
         timer.setRemoveOnCancelPolicy(true);
         storage = DurableLog.open(directory, membership.owner(), listeners::metrics, this::halt);
         leadership = new Leadership(Role.FOLLOWER, null, storage.currentTerm());
-        proposals = new ProposalTracker(timer, callbacks, listeners::metrics);
+        proposals = new ProposalTracker(timer, callbacks, listeners::metrics, this::noLeaderReason);
         machine = new StateMachineAdapter(replica, proposals, this::halt);
         election = new HardenedElection(storage);
         raft = new HardenedRaft(membership, storage, election, machine, snapshotWriter, this::publishStatus);
@@ -183,6 +183,12 @@ final class RaftMember {
         }
     }
 
+    private String noLeaderReason() {
+        return main.channel().isConnected()
+                ? "no Raft leader was elected in time; check that a majority of members is running"
+                : "the JGroups channel is not connected; call JChannel.connect()";
+    }
+
     private @Nullable String noQuorumReason() {
         Set<String> connected = connected();
         if (connected.size() >= membership.majority()) {
@@ -192,7 +198,7 @@ final class RaftMember {
             return null;
         }
         return "no Raft quorum: only " + connected + " of the members " + membership.members()
-                + " can be reached; start or reconnect at least " + membership.majority() + " of them";
+                + " can be reached; start or reconnect at least " + membership.majority() + " of them, and check that all have the same configuration and secret";
     }
 
     private Set<String> connected() {

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -127,6 +128,15 @@ final class ApplicationStackTest {
 
         assertEquals(2, start("b", builder("b", MEMBER_IDS).onChannel(channelB)).append("second"));
         assertEquals(List.of("hello", "hello", "hello"), received);
+    }
+
+    @Test
+    void requestOnUnconnectedChannelSaysToConnectIt() throws Exception {
+        Member a = start("a", builder("a", MEMBER_IDS).onChannel(channel(LoopbackCluster.protocols())));
+
+        String failure = get(a.log().barrier(Duration.ofMillis(1)).handle((result, e) -> String.valueOf(e)));
+
+        assertTrue(failure.contains("call JChannel.connect()"), failure);
     }
 
     @Test
