@@ -93,9 +93,12 @@ final class MainChannel {
                 channel.connect(membership.cluster());
             } catch (BindException e) {
                 TP transport = channel.getProtocolStack().getTransport();
-                throw new IOException("cannot listen on port " + transport.getBindPort() + " of "
-                        + transport.getBindAddress().getHostAddress() + "; check that the address is local and that no"
-                        + " other process uses the port, or choose another replication port on all members", e);
+                throw new IOException(
+                        "cannot listen on port " + transport.getBindPort() + " of "
+                                + transport.getBindAddress().getHostAddress()
+                                + "; check that the address is local and that no"
+                                + " other process uses the port, or choose another replication port on all members",
+                        e);
             } catch (Exception e) {
                 if (!(e instanceof SecurityException || e.getCause() instanceof SecurityException)) {
                     throw e;

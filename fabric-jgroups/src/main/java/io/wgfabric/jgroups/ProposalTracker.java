@@ -73,7 +73,11 @@ final class ProposalTracker {
      * @param callbacks completes the futures, so that callers' code never runs under a lock
      * @param noLeaderReason the error message for a proposal that times out without a leader
      */
-    ProposalTracker(ScheduledExecutorService timer, Executor callbacks, Supplier<RaftLogMetricsListener> metrics, Supplier<String> noLeaderReason) {
+    ProposalTracker(
+            ScheduledExecutorService timer,
+            Executor callbacks,
+            Supplier<RaftLogMetricsListener> metrics,
+            Supplier<String> noLeaderReason) {
         this.timer = timer;
         this.callbacks = callbacks;
         this.metrics = metrics;

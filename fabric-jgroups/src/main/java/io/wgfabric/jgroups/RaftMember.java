@@ -198,7 +198,8 @@ final class RaftMember {
             return null;
         }
         return "no Raft quorum: only " + connected + " of the members " + membership.members()
-                + " can be reached; start or reconnect at least " + membership.majority() + " of them, and check that all have the same configuration and secret";
+                + " can be reached; start or reconnect at least " + membership.majority()
+                + " of them, and check that all have the same configuration and secret";
     }
 
     private Set<String> connected() {

@@ -57,7 +57,10 @@ final class MessageRaceTest {
         replica = new CommandRecordingReplica();
         storage = DurableLog.open(directory, "c", () -> RaftLogMetricsListener.NONE, failures::add);
         var proposals = new ProposalTracker(
-                new ScheduledThreadPoolExecutor(0), Runnable::run, () -> RaftLogMetricsListener.NONE, () -> "no leader");
+                new ScheduledThreadPoolExecutor(0),
+                Runnable::run,
+                () -> RaftLogMetricsListener.NONE,
+                () -> "no leader");
         election = new HardenedElection(storage);
         var machine = new StateMachineAdapter(replica, proposals, failures::add);
         raft = new HardenedRaft(membership, storage, election, machine, Runnable::run, () -> {});

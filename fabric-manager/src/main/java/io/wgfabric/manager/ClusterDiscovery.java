@@ -67,13 +67,15 @@ final class ClusterDiscovery {
      * @param api {@code HOST:PORT} of the requester
      * @param replaces the manager whose data directory the requester has lost, as named by an earlier response
      * @param engine the name of the requester's replication engine, or null for the built-in one
+     * @param members the requester's fixed member list, or null for the built-in engine
      */
     private record DiscoveryRequest(
             String nonce,
             String name,
             String api,
             @Nullable NodeId replaces,
-            @Nullable String engine) {}
+            @Nullable String engine,
+            @Nullable List<String> members) {}
 
     /**
      * A manager's reply to another manager that is looking for a cluster to join. Exactly one component is set.
@@ -94,9 +96,12 @@ final class ClusterDiscovery {
 
     private final SecretCipher sealer;
     private final @Nullable String engine;
+    private final @Nullable List<String> fixedMembers;
 
-    ClusterDiscovery(String secret, @Nullable String engine) {
+    /** @param engine the name of the replication engine, or null for the built-in one, whose members can change */
+    ClusterDiscovery(String secret, @Nullable String engine, List<String> members) {
         this.engine = engine;
+        fixedMembers = engine == null ? null : members;
         sealer = new SecretCipher(
                         Bytes.sha256(secret.getBytes(StandardCharsets.UTF_8)).toArray())
                 .derive("discovery");
@@ -110,7 +115,8 @@ final class ClusterDiscovery {
     }
 
     private DiscoveryRequest newRequest(String name, HostPort self, @Nullable NodeId replaces) {
-        return new DiscoveryRequest(UUID.randomUUID().toString(), name, self.toString(), replaces, engine);
+        return new DiscoveryRequest(
+                UUID.randomUUID().toString(), name, self.toString(), replaces, engine, fixedMembers);
     }
 
     private DiscoveryResponse query(HostPort member, DiscoveryRequest request) throws IOException {
@@ -183,6 +189,10 @@ final class ClusterDiscovery {
         }
         if (!Objects.equals(engine, request.engine())) {
             return reject("replication engine mismatch; configure the same engine on all managers");
+        }
+        if (!Objects.equals(fixedMembers, request.members())) {
+            return reject("member list mismatch; the " + engine + " engine cannot change its members, so configure "
+                    + fixedMembers + " on all managers");
         }
         return responder
                 .apply(request)

@@ -116,7 +116,7 @@ public final class EmbeddedManager implements AutoCloseable {
         authorizer = builder.authorizer;
         settings = builder.settings(self);
         ReplicationEngine engine = builder.engine;
-        discovery = new ClusterDiscovery(builder.secret, engine == null ? null : engine.name());
+        discovery = new ClusterDiscovery(builder.secret, engine == null ? null : engine.name(), memberAddresses());
         launcher = engine == null
                 ? this::startBuiltIn
                 : new FixedMembershipLauncher(

@@ -29,6 +29,8 @@ import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.manager.storage.DataDirectory;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -286,6 +288,56 @@ class JGroupsManagerTest extends EmbeddedManagerTestBase {
 
         assertEquals(
                 cluster, clusterOf(start(member(1, "jgroups", alone, SECRET).engine(JGroupsEngine.tcp()))));
+    }
+
+    @Test
+    void clusterDoesNotAdmitMemberWithAnotherMemberList() throws IOException {
+        EmbeddedManager first =
+                start(member(1, "disk", allMembers.subList(0, 1), SECRET).engine(JGroupsEngine.tcp()));
+        awaitReady(first);
+
+        awaitStartingDetail(start(2), "member list mismatch");
+
+        assertEquals(1, replica(first).view().managers().size());
+        assertFalse(Files.exists(directory.resolve("disk2/raft")), "the directory must accept the corrected list");
+    }
+
+    @Test
+    void statusSaysWhyRestartedMemberCannotReplicate() throws IOException {
+        List<String> pair = allMembers.subList(0, 2);
+        EmbeddedManager first = start(member(1, "disk", pair, SECRET).engine(JGroupsEngine.tcp()));
+        EmbeddedManager second = start(member(2, "disk", pair, SECRET).engine(JGroupsEngine.tcp()));
+        assertOneCluster(List.of(first, second));
+        stop(second);
+
+        try (ServerSocket occupied = new ServerSocket(7800, 1, InetAddress.getByName(network + 2))) {
+            second = start(member(2, "disk", pair, SECRET + "typo").engine(JGroupsEngine.tcp()));
+            awaitStartingDetail(second, "cannot listen on port " + occupied.getLocalPort() + " of " + network + 2);
+        }
+        awaitStartingDetail(second, "same configuration and secret");
+    }
+
+    @Test
+    void errorDuringStartupReleasesTheDataDirectory() throws IOException {
+        List<String> alone = allMembers.subList(0, 1);
+        ReplicationEngine broken = new ReplicationEngine() {
+            @Override
+            public String name() {
+                return JGroupsEngine.tcp().name();
+            }
+
+            @Override
+            public Supplier<ReplicatedLog> configure(Config config) {
+                return () -> {
+                    throw new NoClassDefFoundError("simulated");
+                };
+            }
+        };
+        EmbeddedManager failed = start(member(1, "disk", alone, SECRET).engine(broken));
+        assertThrows(CompletionException.class, () -> awaitReady(failed));
+        stop(failed);
+
+        awaitReady(start(member(1, "disk", alone, SECRET).engine(JGroupsEngine.tcp())));
     }
 
     @Test

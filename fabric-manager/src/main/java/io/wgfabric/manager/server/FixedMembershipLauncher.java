@@ -126,7 +126,7 @@ public final class FixedMembershipLauncher {
                 invitation = Optional.empty();
             }
             return ManagerLauncher.serve(directory, settings, addresses, fabric, environment);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             ManagerLauncher.cleanUp(directory, fabric, false);
             throw e;
         }
@@ -229,7 +229,7 @@ public final class FixedMembershipLauncher {
         try {
             return fabric.freshView().toCompletableFuture().get();
         } catch (ExecutionException e) {
-            throw new IOException("waiting for a majority of the members to start replicating", e);
+            throw new IOException(ReplicaCatchUpWaiter.describeFailedRead(e), e);
         } catch (InterruptedException e) {
             throw Sleeper.cancelled();
         }

@@ -249,7 +249,9 @@ final class ManagerBackgroundTasks implements AutoCloseable {
             return;
         }
         if (logBackoff.isDue(now)) {
-            LOGGER.log(Level.WARNING, addressBook.describeMissing(log));
+            LOGGER.log(
+                    Level.WARNING,
+                    addressBook.describeMissing(log, context.fabric().log().hasFixedMembers()));
         }
         ManagerRemovalDetector detector = removalDetector;
         if (detector == null) {

@@ -8,7 +8,9 @@ import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.FeatureLevels;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -16,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Waits at startup until a manager's replica has caught up with the cluster. */
 final class ReplicaCatchUpWaiter {
+    private static final String WAITING = "waiting for a majority of the managers";
     private static final long POLL_MILLIS = 20;
     private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(3);
 
@@ -42,9 +45,12 @@ final class ReplicaCatchUpWaiter {
             Runnable renewal,
             Consumer<String> progress)
             throws IOException {
-        Supplier<String> message =
-                () -> addressBook.describeMissing(fabric.log().status());
-        awaitCondition(fabric, new QuorumReadCondition(fabric), removalDetector, renewal, message, progress);
+        QuorumReadCondition read = new QuorumReadCondition(fabric);
+        // An engine with fixed members does not use the address book, so only it knows why a read fails.
+        Supplier<String> message = fabric.log().hasFixedMembers()
+                ? () -> read.lastFailure
+                : () -> addressBook.describeMissing(fabric.log().status(), false);
+        awaitCondition(fabric, read, removalDetector, renewal, message, progress);
         if (!isMember(fabric, self)) {
             throw new IOException(
                     "this manager was removed from the cluster; delete the data directory and rejoin with a new token");
@@ -78,6 +84,12 @@ final class ReplicaCatchUpWaiter {
         }
     }
 
+    /** Returns the status line for a quorum read whose future failed with the given wrapper exception. */
+    static String describeFailedRead(Exception failure) {
+        return WAITING + ": "
+                + Objects.requireNonNullElse(failure.getCause(), failure).getMessage();
+    }
+
     private static boolean isMember(FabricStateReplica fabric, NodeId self) {
         FabricStateView view = fabric.view();
         return view.cluster().isPresent() && view.node(self).isPresent();
@@ -87,6 +99,7 @@ final class ReplicaCatchUpWaiter {
     private static final class QuorumReadCondition implements BooleanSupplier {
         private final FabricStateReplica fabric;
         private CompletableFuture<FabricStateView> pendingRead;
+        private String lastFailure = WAITING;
 
         QuorumReadCondition(FabricStateReplica fabric) {
             this.fabric = fabric;
@@ -95,12 +108,14 @@ final class ReplicaCatchUpWaiter {
 
         @Override
         public boolean getAsBoolean() {
-            if (pendingRead.isCompletedExceptionally()) {
+            try {
+                return pendingRead.getNow(null) != null
+                        && fabric.view().cluster().isPresent();
+            } catch (CompletionException e) {
+                lastFailure = describeFailedRead(e);
                 pendingRead = fabric.freshView().toCompletableFuture();
+                return false;
             }
-            return pendingRead.isDone()
-                    && !pendingRead.isCompletedExceptionally()
-                    && fabric.view().cluster().isPresent();
         }
     }
 

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.log.RaftMemberStatus;
@@ -46,9 +47,11 @@ final class ManagerAddressBookTest {
                 "waiting for a majority of the managers: trying to reach " + OTHER.text()
                         + " at 10.0.0.2:7800, m2.invalid:7800; start them, or pass their"
                         + " new addresses with 'fabric server run --manager HOST'",
-                addressBook.describeMissing(status(Set.of(SELF.text()))));
+                addressBook.describeMissing(status(Set.of(SELF.text())), false));
+        String fixed = addressBook.describeMissing(status(Set.of(SELF.text())), true);
+        assertTrue(fixed.endsWith("; start them"), fixed);
         assertEquals(
                 "waiting for a majority of the managers to respond",
-                addressBook.describeMissing(status(Set.of(SELF.text(), OTHER.text()))));
+                addressBook.describeMissing(status(Set.of(SELF.text(), OTHER.text())), false));
     }
 }
