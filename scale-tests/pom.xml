@@ -29,12 +29,8 @@
       <artifactId>simulation</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.jgroups</groupId>
-      <artifactId>jgroups</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.jgroups</groupId>
-      <artifactId>jgroups-raft</artifactId>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-jgroups</artifactId>
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>

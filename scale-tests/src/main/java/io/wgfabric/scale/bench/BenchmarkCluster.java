@@ -2,11 +2,12 @@ package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.bench.member.BenchmarkCertificateAuthority;
+import io.wgfabric.scale.bench.member.BenchmarkEngine;
 import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
 import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
 import io.wgfabric.scale.bench.member.EtcdClient;
-import io.wgfabric.scale.bench.member.JGroupsRaftMemberMain;
+import io.wgfabric.scale.bench.member.RaftBenchmarkNodeMain;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
@@ -26,7 +27,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A cluster of the system being benchmarked: this project's Raft log, jgroups-raft or etcd. Members use mutual TLS. */
+/** A cluster of the system being benchmarked: a replication engine, stock jgroups-raft or etcd. Members use mutual TLS. */
 final class BenchmarkCluster implements AutoCloseable {
     static final int DEFAULT_SIZE = 3;
 
@@ -68,6 +69,13 @@ final class BenchmarkCluster implements AutoCloseable {
     /** Starts a cluster whose members run {@code mainClass}. Each serves clients with a {@link BenchmarkRpcServer}. */
     static BenchmarkCluster start(BenchmarkRun run, FabricCluster.Builder builder, Class<?> mainClass)
             throws IOException {
+        return start(run, builder, mainClass, BenchmarkEngine.BUILT_IN);
+    }
+
+    /** Starts a cluster whose members run {@code mainClass} on the given engine. */
+    static BenchmarkCluster start(
+            BenchmarkRun run, FabricCluster.Builder builder, Class<?> mainClass, BenchmarkEngine engine)
+            throws IOException {
         BenchmarkCluster members = new BenchmarkCluster(run, builder, false, (index, dataDirectory, addresses, ca) -> {
             List<InetSocketAddress> peers = addresses.stream()
                     .map(address -> BenchmarkMemberConfig.parseAddress(address + ":" + PEER_PORT))
@@ -75,12 +83,12 @@ final class BenchmarkCluster implements AutoCloseable {
             InetSocketAddress clientAddress =
                     BenchmarkMemberConfig.parseAddress(addresses.get(index) + ":" + CLIENT_PORT);
             return JavaCommandLineBuilder.forMainClass(
-                    List.of("-Xms512m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true"),
+                    List.of("-Xms512m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true", engine.jvmOption()),
                     mainClass,
                     new BenchmarkMemberConfig(peers, index, clientAddress, dataDirectory, ca.directory())
                             .toArguments());
         });
-        if (mainClass != JGroupsRaftMemberMain.class && mainClass != JoinBenchmarkManagerMain.class) {
+        if (mainClass == RaftBenchmarkNodeMain.class && engine == BenchmarkEngine.BUILT_IN) {
             members.node(0)
                     .machine()
                     .sh(

@@ -34,7 +34,7 @@ public final class BuildComparisonBenchmark {
     private static final String BASELINE = "baseline build";
     private static final int LARGE_CLUSTER_PEERS = BenchmarkRun.intOption("peers", 30);
     private static final int SMALL_CLUSTER_PEERS = LARGE_CLUSTER_PEERS / 3;
-    private static final int IDLE_SAMPLES = BenchmarkRun.intOption("samples", 5);
+    private static final int SAMPLES = BenchmarkRun.intOption("samples", 5);
     private static final int COMMAND_REPETITIONS = 4;
 
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(10);
@@ -77,9 +77,9 @@ public final class BuildComparisonBenchmark {
 
     /**
      * Runs the benchmark. {@code -Dbench.other} is the launcher of the baseline build, {@code -Dbench.rounds=0}
-     * measures only idle CPU, and {@code -Dbench.age} is the managers' uptime in seconds before idle CPU is measured.
-     * {@code -Dbench.peers} and {@code -Dbench.samples} set the size of the large cluster and the number of idle
-     * samples.
+     * measures only manager startup and idle CPU, and {@code -Dbench.age} is the managers' uptime in seconds before idle CPU is measured.
+     * {@code -Dbench.peers} and {@code -Dbench.samples} set the size of the large cluster and the number of
+     * startup and idle samples.
      */
     public static void main(String[] arguments) throws IOException {
         try (BenchmarkRun run = BenchmarkRun.begin("builds")) {
@@ -87,11 +87,14 @@ public final class BuildComparisonBenchmark {
         }
     }
 
-    private FabricCluster startCluster(String build, int peers) {
+    private FabricCluster.Builder clusterBuilder(String build, int peers) {
         return FabricCluster.of(3, peers)
                 .withEngine(FabricCluster.Engine.NETNS)
-                .withLauncher(Path.of(launchers.getOrDefault(build, "")))
-                .start();
+                .withLauncher(Path.of(launchers.getOrDefault(build, "")));
+    }
+
+    private FabricCluster startCluster(String build, int peers) {
+        return clusterBuilder(build, peers).start();
     }
 
     private void recordSample(String metric, String build, double value) {
@@ -112,8 +115,35 @@ public final class BuildComparisonBenchmark {
                 }
             }
         }
+        for (int sample = 0; sample < SAMPLES; sample++) {
+            run.sampleLoadAverage();
+            launchers.keySet().forEach(this::measureManagerStartup);
+        }
         measureIdleCpu(run);
         report(run);
+    }
+
+    /** Measures how long a manager takes to create a cluster, to join one, and to restart as one of three. */
+    private void measureManagerStartup(String build) {
+        try (FabricCluster fabric = clusterBuilder(build, 0).startEmpty()) {
+            FabricNode first = fabric.createNode(NodeRole.MGMT);
+            measureUntilReady("'server init'", build, first, () -> first.launch(null));
+            JoinToken token = fabric.createToken(NodeRole.MGMT, 2);
+            FabricNode second = fabric.createNode(NodeRole.MGMT);
+            measureUntilReady("'server join'", build, second, () -> second.launch(token));
+            fabric.addManager(token);
+            second.host().powerOff();
+            measureUntilReady("'server run' as one of three managers", build, second, second::relaunch);
+        }
+    }
+
+    private void measureUntilReady(String command, String build, FabricNode manager, Runnable launch) {
+        Duration latency = Durations.measure(() -> {
+            launch.run();
+            manager.awaitReady();
+        });
+        recordSample(command + " until ready, ms", build, latency.toNanos() / 1e6);
+        recordSample(command + " until ready, CPU ms", build, cpuMillis(manager));
     }
 
     /** Measures the idle CPU usage of newly started clusters. */
@@ -128,7 +158,7 @@ public final class BuildComparisonBenchmark {
             Await.sleep(Duration.ofSeconds(Math.max(
                     Math.min(45, minUptimeSeconds),
                     minUptimeSeconds - Durations.since(startNanos).toSeconds())));
-            for (int round = 0; round < IDLE_SAMPLES; round++) {
+            for (int round = 0; round < SAMPLES; round++) {
                 run.sampleLoadAverage();
                 measureIdleCpu(smallClusters, largeClusters, etcd);
             }

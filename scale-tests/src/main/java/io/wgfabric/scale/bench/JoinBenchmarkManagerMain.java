@@ -13,9 +13,11 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.jgroups.JGroupsEngine;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
 import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.scale.bench.member.BenchmarkEngine;
 import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
 import java.time.Duration;
@@ -50,11 +52,14 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
                 .map(peer -> peer.getHostString() + ":" + PORT)
                 .toList();
         System.setProperty("sun.net.httpserver.nodelay", "true");
-        EmbeddedManager manager = EmbeddedManager.builder(
-                        config.dataDirectory(), members, "only this run has ever seen this cluster")
+        EmbeddedManager.Builder builder = EmbeddedManager.builder(
+                        config.dataDirectory(), members, BenchmarkEngine.SECRET)
                 .self(members.get(config.index()))
-                .pools(List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd77:1::/48")))
-                .start();
+                .pools(List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd77:1::/48")));
+        if (BenchmarkEngine.current() == BenchmarkEngine.JGROUPS) {
+            builder.engine(JGroupsEngine.tcp());
+        }
+        EmbeddedManager manager = builder.start();
         HttpsServer server = HttpsServer.create(manager.address(), 1_000);
         server.setHttpsConfigurator(JdkHttpServerAdapter.tls(manager.tls().context()));
         server.setExecutor(Executors.newFixedThreadPool(8));

@@ -37,9 +37,9 @@ import org.jgroups.util.TLS;
 import org.jgroups.util.TLSClientAuth;
 
 /**
- * Runs one member of upstream jgroups-raft for benchmarks. It enables fsync (off by default), uses the same transport
- * and TLS as the fabric's log, and otherwise follows the recommended stack. The log is compacted at 32 MiB instead of
- * the default 1 MB, so that compaction costs it no more than it costs the fabric's log.
+ * Runs one member of upstream jgroups-raft for benchmarks. It enables fsync (off by default), uses TCP with mutual
+ * TLS, and otherwise follows the recommended stack. The log is compacted at 32 MiB instead of
+ * the default 1 MB, so that compaction costs it no more than it costs the built-in engine.
  */
 public final class JGroupsRaftMemberMain {
     private static final int MAX_LOG_BYTES = 32 << 20;
