@@ -114,7 +114,7 @@ final class DivergenceDetector {
     }
 
     private void collectReports(RaftMemberStatus status) {
-        for (String sender : inbox.keySet()) {
+        for (String sender : List.copyOf(inbox.keySet())) {
             List<HistoryFingerprint> fingerprints = inbox.remove(sender);
             if (fingerprints != null) {
                 reports.put(sender, new Report(fingerprints, checks));

@@ -158,7 +158,7 @@ class ReplicaDivergenceTest {
         for (int i = 0; i < 2 * SETTLE_CHECKS; i++) {
             commit("a", "b");
             byte[] lie = HistoryFingerprint.encode(
-                    List.of(new HistoryFingerprint(replica("a").view().revision(), Bytes.of(sealingKey))));
+                    List.of(new HistoryFingerprint(replica("a").view().revision(), Bytes.of(new byte[32]))));
             for (String id : List.of("a", "b")) {
                 List.of("c", "learner 1", "learner 2")
                         .forEach(liar -> log(id).listener.accept(liar, lie));
@@ -173,7 +173,7 @@ class ReplicaDivergenceTest {
     void malformedFingerprintsAreDropped() {
         List<String> passedOn = new CopyOnWriteArrayList<>();
         replica("a").onDatagram((sender, datagram) -> passedOn.add(new String(datagram, UTF_8)));
-        HistoryFingerprint wrong = new HistoryFingerprint(Revision.ZERO, Bytes.of(sealingKey));
+        HistoryFingerprint wrong = new HistoryFingerprint(Revision.ZERO, Bytes.of(new byte[32]));
         byte[] valid = HistoryFingerprint.encode(List.of(wrong));
         byte[] negativeRevision = valid.clone();
         negativeRevision[4] = -1;
