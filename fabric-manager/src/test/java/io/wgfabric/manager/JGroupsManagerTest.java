@@ -341,6 +341,26 @@ class JGroupsManagerTest extends EmbeddedManagerTestBase {
     }
 
     @Test
+    void runsOnXmlStack() throws IOException {
+        Path stack = Files.writeString(directory.resolve("raft.xml"), """
+                <config xmlns="urn:org:jgroups">
+                  <SHARED_LOOPBACK diag.enabled="false"/>
+                  <SHARED_LOOPBACK_PING/>
+                  <MERGE3/>
+                  <FD_ALL3/>
+                  <pbcast.NAKACK2/>
+                  <UNICAST3/>
+                  <pbcast.STABLE/>
+                  <raft.NO_DUPES/>
+                  <pbcast.GMS join_timeout="500" print_local_addr="false"/>
+                </config>
+                """);
+        ReplicationEngine engine = JGroupsEngine.onStack(stack.toString());
+
+        assertOneCluster(List.of(start(1, "disk", engine), start(2, "disk", engine), start(3, "disk", engine)));
+    }
+
+    @Test
     void membersWithDifferentEnginesDoNotBootstrap() throws IOException {
         List<String> pair = allMembers.subList(0, 2);
         EmbeddedManager first = start(member(1, "disk", pair, SECRET).engine(JGroupsEngine.tcp()));

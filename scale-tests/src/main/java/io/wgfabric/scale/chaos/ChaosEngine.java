@@ -5,6 +5,7 @@ import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.scale.embedded.JGroupsExampleManagers;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
+import io.wgfabric.simulation.machine.ClockSkewInjector;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import java.util.Map;
 
@@ -29,6 +30,11 @@ enum ChaosEngine {
 
     boolean hasFixedMembers() {
         return this == JGROUPS;
+    }
+
+    /** Returns whether a run also shifts the managers' clocks. That tests code which both engines share. */
+    boolean shiftsClocks() {
+        return this == BUILT_IN && ClockSkewInjector.library().isPresent();
     }
 
     /** Configures managers without tunnels that take a snapshot after about this many log entries. */

@@ -54,7 +54,9 @@ final class ChaosScenarios {
                 engine, engine.runName + "-" + managers, machines, seed, duration, thinkTime(duration))) {
             var faults = new RandomFaultScheduler(harness.cluster, harness.recorder, duration, seed);
             List<FabricNode> hosts = harness.cluster.spareHosts();
-            hosts.forEach(host -> ClockSkewInjector.install(host.host()));
+            if (engine.shiftsClocks()) {
+                hosts.forEach(host -> ClockSkewInjector.install(host.host()));
+            }
             harness.start(managers, hosts, 2, faults::describeActiveFaults);
             harness.outages.reset();
             faults.start(harness.outages);
@@ -70,7 +72,7 @@ final class ChaosScenarios {
             harness.putMetric("faults", faults.faultCounts());
             harness.putMetric(
                     "clocks",
-                    ClockSkewInjector.library().isPresent() ? "shifted" : "not shifted: libfaketime is not installed");
+                    engine.shiftsClocks() ? "shifted" : "not shifted: requires libfaketime and the built-in engine");
             harness.report();
         }
     }
