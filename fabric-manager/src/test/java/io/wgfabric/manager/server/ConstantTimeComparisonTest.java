@@ -35,17 +35,18 @@ class ConstantTimeComparisonTest {
             "(?i)(secret|passphrase|credential|private|sealingKey|plaintext)\\w*(\\(\\))?"
                     + "(\\.(toArray|hex|text|getEncoded|reveal)\\(\\))?\\.(equals|contentEquals|compareTo|equalsIgnoreCase)\\(");
 
-    private static final Map<String, String> ALLOWED_FILES = Map.of(
-            "Address.java", "addresses are public",
-            "Backup.java", "file magic number",
-            "Bytes.java", "never holds a plaintext secret",
-            "ClusterTrustManager.java", "certificates are public",
-            "IdentityStore.java", "certificates are public",
-            "PublicKey.java", "public keys",
-            "JsonSchemaGenerator.java", "method parameters",
-            "SecretBuffer.java", "terminator bytes of a response",
-            "SignatureProviderSelector.java", "common prefix of encoded public keys",
-            "UapiCodec.java", "field names, not values");
+    private static final Map<String, String> ALLOWED_FILES = Map.ofEntries(
+            Map.entry("Address.java", "addresses are public"),
+            Map.entry("Backup.java", "file magic number"),
+            Map.entry("Bytes.java", "never holds a plaintext secret"),
+            Map.entry("ClusterTrustManager.java", "certificates are public"),
+            Map.entry("HistoryFingerprint.java", "datagram magic number"),
+            Map.entry("IdentityStore.java", "certificates are public"),
+            Map.entry("PublicKey.java", "public keys"),
+            Map.entry("JsonSchemaGenerator.java", "method parameters"),
+            Map.entry("SecretBuffer.java", "terminator bytes of a response"),
+            Map.entry("SignatureProviderSelector.java", "common prefix of encoded public keys"),
+            Map.entry("UapiCodec.java", "field names, not values"));
 
     private static Map<Path, String> sources() throws IOException {
         Map<Path, String> sources = new TreeMap<>();
