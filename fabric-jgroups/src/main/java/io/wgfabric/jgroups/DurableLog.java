@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.wgfabric.core.log.RaftLogMetricsListener;
 import io.wgfabric.core.storage.AtomicFiles;
+import io.wgfabric.core.storage.DirectoryLock;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -74,7 +74,7 @@ final class DurableLog implements Log {
     // Unlike a FileChannel, a RandomAccessFile survives the interrupts that JGroups sends to its threads.
     private @Nullable RandomAccessFile logFile;
     private @Nullable RandomAccessFile commitFile;
-    private @Nullable FileChannel lockFile;
+    private @Nullable DirectoryLock lock;
     private @Nullable ByteBuffer receivedSnapshot;
     private long term;
     private boolean recovering = true;
@@ -113,7 +113,9 @@ final class DurableLog implements Log {
                     + " each other's data; use the built-in engine or an empty directory");
         }
         AtomicFiles.createDirectory(directory);
-        lock();
+        lock = DirectoryLock.tryAcquire(directory)
+                .orElseThrow(() -> new IOException(
+                        directory + " is already in use; give each Raft member its own data directory"));
         if (!exists(MEMBER_FILE)) {
             create();
         }
@@ -138,18 +140,6 @@ final class DurableLog implements Log {
         // Drops an interrupted write, and syncs whatever a killed process left in the page cache.
         rewriteLog();
         commitFile = new RandomAccessFile(directory.resolve(COMMIT_FILE).toFile(), "rw");
-    }
-
-    private void lock() throws IOException {
-        lockFile = FileChannel.open(directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-        String message = directory + " is already in use; give each Raft member its own data directory";
-        try {
-            if (lockFile.tryLock() == null) {
-                throw new IOException(message);
-            }
-        } catch (OverlappingFileLockException e) {
-            throw new IOException(message, e);
-        }
     }
 
     private void create() throws IOException {
@@ -296,7 +286,7 @@ final class DurableLog implements Log {
     void release() {
         synchronized (snapshotLock) {
             unusable = true;
-            Util.close(logFile, commitFile, lockFile);
+            Util.close(logFile, commitFile, lock);
         }
     }
 

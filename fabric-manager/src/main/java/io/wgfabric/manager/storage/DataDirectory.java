@@ -7,20 +7,16 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.storage.AtomicFiles;
+import io.wgfabric.core.storage.DirectoryLock;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.raft.StoppedNodeRaftLog;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.Comparator;
@@ -44,7 +40,6 @@ public final class DataDirectory implements AutoCloseable {
     private static final String MANAGERS = "managers.json";
     private static final String EPOCH = "epoch.json";
     private static final String ENGINE = "engine.json";
-    private static final String LOCK = "lock";
     private static final String RAFT = "raft";
     private static final String NODE = "node";
 
@@ -52,12 +47,12 @@ public final class DataDirectory implements AutoCloseable {
 
     private final Path root;
     private final boolean created;
-    private final FileChannel lock;
+    private final DirectoryLock lock;
 
     /** The key file created during initialization, which is deleted if initialization fails. */
     private @Nullable Path createdKeyFile;
 
-    private DataDirectory(Path root, boolean created, FileChannel lock) {
+    private DataDirectory(Path root, boolean created, DirectoryLock lock) {
         this.root = root;
         this.created = created;
         this.lock = lock;
@@ -280,33 +275,16 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static FileChannel lock(Path root) throws IOException {
-        FileChannel channel;
+    private static DirectoryLock lock(Path root) throws IOException {
+        Optional<DirectoryLock> lock;
         try {
-            channel = FileChannel.open(
-                    root.resolve(LOCK),
-                    Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            lock = DirectoryLock.tryAcquire(root);
         } catch (AccessDeniedException e) {
             throw new IOException("cannot write " + root + ": permission denied; run as the directory's owner", e);
         } catch (IOException e) {
             throw new IOException("cannot write " + root + ": " + e.getMessage() + "; choose another with --data", e);
         }
-        FileLock fileLock = null;
-        try {
-            fileLock = channel.tryLock();
-        } catch (OverlappingFileLockException e) {
-            // This process already holds the lock; treat it like a lock held by another process.
-            fileLock = null;
-        } finally {
-            if (fileLock == null) {
-                channel.close();
-            }
-        }
-        if (fileLock == null) {
-            throw new IOException(root + " is in use by a running manager; stop it first");
-        }
-        return channel;
+        return lock.orElseThrow(() -> new IOException(root + " is in use by a running manager; stop it first"));
     }
 
     /** Returns the Raft log directory, creating it if necessary. */
@@ -432,7 +410,7 @@ public final class DataDirectory implements AutoCloseable {
     /** Undoes {@link #create} and deletes everything written since. */
     public void discard() throws IOException {
         erase();
-        Files.deleteIfExists(root.resolve(LOCK));
+        Files.deleteIfExists(root.resolve(DirectoryLock.FILE_NAME));
         if (created) {
             deleteTree(root);
         }

@@ -3,11 +3,10 @@ package io.wgfabric.raft.wal;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 
+import io.wgfabric.core.storage.DirectoryLock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,28 +17,19 @@ import java.util.List;
 /** A {@link RaftFileSystem} backed by a file system directory, which is locked exclusively while open. */
 final class LocalRaftFileSystem implements RaftFileSystem {
     private final Path directory;
-    private final FileChannel lock;
+    private final DirectoryLock lock;
 
-    private LocalRaftFileSystem(Path directory, FileChannel lock) {
+    private LocalRaftFileSystem(Path directory, DirectoryLock lock) {
         this.directory = directory;
         this.lock = lock;
     }
 
     static LocalRaftFileSystem open(Path directory) throws IOException {
         Files.createDirectories(directory);
-        FileChannel channel =
-                FileChannel.open(directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-        FileLock fileLock;
-        try {
-            fileLock = channel.tryLock();
-        } catch (OverlappingFileLockException e) {
-            fileLock = null;
-        }
-        if (fileLock == null) {
-            channel.close();
-            throw new IOException(directory + " is already in use; give each Raft member its own data directory");
-        }
-        return new LocalRaftFileSystem(directory, channel);
+        DirectoryLock lock = DirectoryLock.tryAcquire(directory)
+                .orElseThrow(() -> new IOException(
+                        directory + " is already in use; give each Raft member its own data directory"));
+        return new LocalRaftFileSystem(directory, lock);
     }
 
     @Override
