@@ -11,9 +11,7 @@ import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.UnavailableException;
-import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.core.codec.StateCodec;
@@ -25,7 +23,6 @@ import io.wgfabric.core.presence.MonotonicClock;
 import io.wgfabric.core.state.CommandRegistry;
 import io.wgfabric.core.state.FabricStateMachine;
 import io.wgfabric.core.state.FeatureLevels;
-import io.wgfabric.core.state.InternalCommand.CreateToken;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.core.state.model.IdempotencyTable;
@@ -53,7 +50,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,26 +63,6 @@ public final class FabricStateReplica implements Fabric {
     /** The timeout for commands and linearizable reads. A command that times out may still take effect. */
     public static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    static final String FIXED_MEMBERS = "cannot add, remove or quarantine a manager: this cluster's replication engine"
-            + " has a fixed member list. To replace a manager, restart it at the same address with an empty data"
-            + " directory";
-
-    private static final Logger LOGGER = System.getLogger(FabricStateReplica.class.getName());
-
-    private final ReplicatedLog log;
-    private final ClusterClock clock;
-    private final DivergenceDetector divergenceDetector;
-    private final int supportedLevel;
-    private final List<Consumer<FabricStateView>> watchers = new CopyOnWriteArrayList<>();
-    private final ScheduledExecutorService notifier;
-    private final ThreadPoolExecutor workers;
-    private final BatchingExecutor batchingExecutor;
-
-    /** The pending {@link #changesAfter} calls. */
-    private final Set<Runnable> changeWaiters = ConcurrentHashMap.newKeySet();
-
-    private final CompletableFuture<String> stopReason = new CompletableFuture<>();
-    private final AtomicBoolean notifying = new AtomicBoolean();
     /**
      * The number of stored items at which the cluster state counts as large. Items are nodes, tokens and command
      * results. Replicas of a large state are compared only every 1,000 revisions.
@@ -98,13 +74,27 @@ public final class FabricStateReplica implements Fabric {
     /** The capacity of the worker queue. When it is full, callers run their own tasks, which provides backpressure. */
     private static final int MAX_QUEUED_TASKS = 10_000;
 
+    private static final Logger LOGGER = System.getLogger(FabricStateReplica.class.getName());
+
+    private final ReplicatedLog log;
+    private final ClusterClock clock;
+    private final DivergenceDetector divergenceDetector;
+    private final ConsistencyGuard consistency;
+    private final int supportedLevel;
+    private final List<Consumer<FabricStateView>> watchers = new CopyOnWriteArrayList<>();
+    private final ScheduledExecutorService notifier;
+    private final ThreadPoolExecutor workers;
+    private final BatchingExecutor batchingExecutor;
+
+    /** The pending {@link #changesAfter} calls. */
+    private final Set<Runnable> changeWaiters = ConcurrentHashMap.newKeySet();
+
+    private final CompletableFuture<String> stopReason = new CompletableFuture<>();
+    private final AtomicBoolean notifying = new AtomicBoolean();
+
     private volatile FabricState state = FabricState.empty();
     private volatile @Nullable FabricState checkpoint;
     private volatile @Nullable Throwable haltCause;
-
-    /** The reason why this replica's state cannot be trusted, or null. */
-    private volatile @Nullable String inconsistency;
-
     private volatile @Nullable Authorizer authorizer;
     private volatile boolean closed;
     private volatile BiConsumer<String, byte[]> datagramListener = (sender, datagram) -> {};
@@ -113,6 +103,7 @@ public final class FabricStateReplica implements Fabric {
         this.log = log;
         this.clock = new ClusterClock(clock, new MonotonicClock(clock), log);
         this.divergenceDetector = new DivergenceDetector(log::broadcast);
+        this.consistency = new ConsistencyGuard(divergenceDetector, this::wakeChangeWaiters, this::haltDiverged);
         this.supportedLevel = supportedLevel;
         notifier = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-watch"));
         int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
@@ -185,50 +176,15 @@ public final class FabricStateReplica implements Fabric {
         }
     }
 
-    /** Runs one divergence check and acts on its verdict. */
     void compareWithOtherReplicas() {
-        synchronized (divergenceDetector) {
-            if (haltCause != null) {
-                return;
-            }
-            DivergenceDetector.Result result = divergenceDetector.check(state, log.status());
-            switch (result.verdict()) {
-                case CONSISTENT -> resume();
-                case DISPUTED -> suspend(describe(result));
-                case DIVERGED -> haltDiverged(describe(result));
-            }
+        if (haltCause == null) {
+            consistency.check(state, log.status());
         }
     }
 
-    private static String describe(DivergenceDetector.Result result) {
-        return result.conflicts().entrySet().stream()
-                .map(conflict -> conflict.getKey() + " at revision " + conflict.getValue())
-                .collect(Collectors.joining(", "));
-    }
-
-    private void resume() {
-        if (inconsistency != null) {
-            inconsistency = null;
-            LOGGER.log(Level.INFO, "Serving again: the conflict with the other replicas has ended");
-        }
-    }
-
-    private void suspend(String conflicts) {
-        boolean wasServing = inconsistency == null;
-        inconsistency = "this replica's state conflicts with that of " + conflicts + ", and no majority confirms"
-                + " either; start the missing managers, or stop the faulty one and replace it (see docs/RUNBOOK.md)";
-        if (wasServing) {
-            LOGGER.log(Level.ERROR, "Not serving: " + inconsistency);
-            changeWaiters.forEach(workers::execute);
-        }
-    }
-
-    private void haltDiverged(String conflicts) {
-        String message = "this replica has diverged: its state conflicts with that of a majority (" + conflicts
-                + "); move its data directory aside and join it to the cluster again (see docs/RUNBOOK.md)";
-        inconsistency = message;
-        halt(new ReplicaDivergedException(message));
-        changeWaiters.forEach(workers::execute);
+    private void haltDiverged(ReplicaDivergedException cause) {
+        halt(cause);
+        wakeChangeWaiters();
         log.close();
     }
 
@@ -240,7 +196,7 @@ public final class FabricStateReplica implements Fabric {
 
     /** Returns false if this replica has diverged, or conflicts with another one and no majority confirms either. */
     public boolean isConsistent() {
-        return inconsistency == null;
+        return consistency.isConsistent();
     }
 
     /**
@@ -250,21 +206,12 @@ public final class FabricStateReplica implements Fabric {
      * @throws ReplicatedLogException with the conflicting members and the remedy
      */
     public void requireConsistent() {
-        String reason = inconsistency;
-        if (reason != null) {
-            throw ReplicatedLogException.noQuorum(reason);
-        }
+        consistency.requireConsistent();
     }
 
     private CompletionStage<byte[]> append(byte[] entry) {
         requireConsistent();
-        return log.append(entry, TIMEOUT).thenApply(outcome -> {
-            String reason = inconsistency;
-            if (reason != null) {
-                throw new ReplicatedLogException(ReplicatedLogException.Outcome.UNKNOWN, reason);
-            }
-            return outcome;
-        });
+        return log.append(entry, TIMEOUT).thenApply(consistency::requireTrusted);
     }
 
     private CompletionStage<Void> barrier() {
@@ -356,9 +303,8 @@ public final class FabricStateReplica implements Fabric {
             // Dry-run the command: one that throws would halt every replica once committed.
             FabricState before = state;
             FabricState after = OfflineStateLoader.applyCommand(before, bytes).state();
-            // The system actor is exempt: it admits the listed members and replaces one that has lost its disk.
-            if (log.hasFixedMembers() && actor.kind() != Actor.Kind.SYSTEM && changesManagers(command, before, after)) {
-                return denied(FIXED_MEMBERS);
+            if (log.hasFixedMembers() && FixedMembershipRule.isViolatedBy(actor, command, before, after)) {
+                return denied(FixedMembershipRule.MESSAGE);
             }
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(notApplied("cannot evaluate the command: " + e.getMessage(), e));
@@ -366,16 +312,6 @@ public final class FabricStateReplica implements Fabric {
         return CompletableFuture.completedFuture(bytes)
                 .thenComposeAsync(this::append, appendExecutor)
                 .thenApply(StateCodec::decodeOutcome);
-    }
-
-    /** Returns whether a command creates a join token for a manager, or removes or quarantines a manager. */
-    private static boolean changesManagers(Command command, FabricState before, FabricState after) {
-        return (command instanceof CreateToken create && create.role() == NodeRole.MGMT)
-                || activeManagers(after) < activeManagers(before);
-    }
-
-    private static long activeManagers(FabricState state) {
-        return state.managers().stream().filter(Node::isActive).count();
     }
 
     private byte[] encode(Actor actor, RequestId request, Command command) {
@@ -471,9 +407,10 @@ public final class FabricStateReplica implements Fabric {
     public CompletableFuture<EventBatch> changesAfter(AuditLogCursor cursor) {
         CompletableFuture<EventBatch> changes = new CompletableFuture<>();
         Runnable poll = () -> {
-            String reason = inconsistency;
-            if (reason != null) {
-                changes.completeExceptionally(ReplicatedLogException.noQuorum(reason));
+            try {
+                requireConsistent();
+            } catch (ReplicatedLogException e) {
+                changes.completeExceptionally(e);
                 return;
             }
             ChangeFeed.after(state, cursor).ifPresent(changes::complete);
@@ -499,8 +436,12 @@ public final class FabricStateReplica implements Fabric {
         log.close();
         notifier.shutdownNow();
         closed = true;
-        changeWaiters.forEach(workers::execute);
+        wakeChangeWaiters();
         workers.shutdown();
+    }
+
+    private void wakeChangeWaiters() {
+        changeWaiters.forEach(workers::execute);
     }
 
     /** Notifies watchers of a change. Notifications run one at a time and deliver the latest state. */
@@ -510,7 +451,7 @@ public final class FabricStateReplica implements Fabric {
                 && !notifier.isShutdown()) {
             notifier.execute(() -> {
                 notifying.set(false);
-                changeWaiters.forEach(workers::execute);
+                wakeChangeWaiters();
                 FabricStateView view = view();
                 for (Consumer<FabricStateView> watcher : watchers) {
                     try {

@@ -125,7 +125,7 @@ public final class FixedMembershipLog implements ReplicatedLog {
         return unchanged
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.failedFuture(new ReplicatedLogException(
-                        ReplicatedLogException.Outcome.NOT_APPLIED, FabricStateReplica.FIXED_MEMBERS));
+                        ReplicatedLogException.Outcome.NOT_APPLIED, FixedMembershipRule.MESSAGE));
     }
 
     @Override

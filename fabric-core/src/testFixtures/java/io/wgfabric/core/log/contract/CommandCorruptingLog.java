@@ -1,61 +1,19 @@
-package io.wgfabric.raft;
+package io.wgfabric.core.log.contract;
 
-import static io.wgfabric.core.log.contract.ReplicatedLogTestCluster.TIMEOUT;
-import static io.wgfabric.core.log.contract.ReplicatedLogTestCluster.awaitUntil;
-import static io.wgfabric.core.log.contract.ReplicatedLogTestCluster.get;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.net.Address;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicatedStateMachine;
-import io.wgfabric.core.replica.FabricStateReplica;
-import io.wgfabric.core.replica.ReplicaDivergedException;
 import java.lang.reflect.Proxy;
-import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import java.util.function.UnaryOperator;
 
-/** Tests that a diverged leader leaves the Raft cluster and that the other members take over. */
-@Tag("integration")
-class DivergedMemberTest {
+/** Makes one member apply different commands than the others. */
+final class CommandCorruptingLog {
+    private CommandCorruptingLog() {}
 
-    @Test
-    void leaderThatAppliesADifferentCommandHalts(@TempDir Path directory) throws Exception {
-        LoopbackRaftClusterConfig members = LoopbackRaftClusterConfig.allocate("diverged");
-        InstantSource clock = InstantSource.system();
-        try (FabricStateReplica a = FabricStateReplica.open(corrupting(members.newLog("a", directory)), clock);
-                FabricStateReplica b = FabricStateReplica.open(members.newLog("b", directory), clock);
-                FabricStateReplica c = FabricStateReplica.open(members.newLog("c", directory), clock)) {
-            get(a.log().addVoter("b", TIMEOUT));
-            get(a.log().addVoter("c", TIMEOUT));
-
-            submit(b, "original");
-
-            awaitUntil(() -> a.log().status().role() == RaftMemberStatus.Role.HALTED);
-            assertInstanceOf(ReplicaDivergedException.class, a.haltCause());
-            awaitUntil(() -> b.log().status().isLeader() || c.log().status().isLeader());
-            submit(c, "later");
-            assertEquals(c.view().digest(), get(b.freshView()).digest());
-        }
-    }
-
-    private static void submit(FabricStateReplica replica, String requestId) throws Exception {
-        Command command = new Command.ReserveAddress(Address.parse("10.0.0.9"), new NodeName("node"));
-        get(replica.submit(Actor.system("test"), new RequestId(requestId), command));
-    }
-
-    /** Returns a log that alters the command with the request ID "original" before applying it. */
-    private static ReplicatedLog corrupting(ReplicatedLog log) {
+    /** Returns a log that passes the text of each committed command through a function before applying it. */
+    static ReplicatedLog wrap(ReplicatedLog log, UnaryOperator<String> corruption) {
         return intercept(
                 ReplicatedLog.class,
                 log,
@@ -64,8 +22,8 @@ class DivergedMemberTest {
                         ReplicatedStateMachine.class,
                         (ReplicatedStateMachine) arguments[0],
                         "apply",
-                        entry -> entry[1] = new String((byte[]) entry[1], UTF_8)
-                                .replace("original", "altered")
+                        entry -> entry[1] = corruption
+                                .apply(new String((byte[]) entry[1], UTF_8))
                                 .getBytes(UTF_8)));
     }
 

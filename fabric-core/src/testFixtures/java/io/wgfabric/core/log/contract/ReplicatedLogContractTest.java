@@ -12,17 +12,26 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.core.log.contract.ReplicatedLogTestCluster.Member;
+import io.wgfabric.core.replica.FabricStateReplica;
+import io.wgfabric.core.replica.ReplicaDivergedException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -296,6 +305,46 @@ public abstract class ReplicatedLogContractTest {
         assertSame(RaftMemberStatus.Role.HALTED, leader.log().status().role());
         assertSame(Outcome.NOT_APPLIED, outcome(leader.appendAsync("late", forever)));
         failure(leader.log().barrier(forever));
+    }
+
+    @Test
+    protected void leaderThatAppliesADifferentCommandHaltsAndTheOthersTakeOver() throws Exception {
+        cluster.close();
+        Map<String, FabricStateReplica> replicas = new HashMap<>();
+        try {
+            for (String id : MEMBER_IDS) {
+                // Each member alters only the command whose request ID names it.
+                ReplicatedLog log = CommandCorruptingLog.wrap(
+                        cluster.newLog(id), command -> command.replace("corrupt-" + id, "altered"));
+                replicas.put(id, FabricStateReplica.open(log, InstantSource.system()));
+            }
+            ReplicatedLog anyLog = Objects.requireNonNull(replicas.get("a")).log();
+            awaitUntil(() -> anyLog.status().leader() != null
+                    && anyLog.status().connected().containsAll(MEMBER_IDS));
+            String leaderId = anyLog.status().leader();
+            FabricStateReplica faulty = Objects.requireNonNull(replicas.get(leaderId));
+            List<FabricStateReplica> healthy = replicas.values().stream()
+                    .filter(replica -> !replica.equals(faulty))
+                    .toList();
+
+            submit(healthy.get(0), "corrupt-" + leaderId);
+
+            awaitUntil(() -> faulty.log().status().role() == RaftMemberStatus.Role.HALTED);
+            assertInstanceOf(ReplicaDivergedException.class, faulty.haltCause());
+            awaitUntil(() ->
+                    healthy.stream().anyMatch(replica -> replica.log().status().isLeader()));
+            submit(healthy.get(1), "later");
+            assertEquals(
+                    healthy.get(1).view().digest(),
+                    get(healthy.get(0).freshView()).digest());
+        } finally {
+            replicas.values().forEach(FabricStateReplica::close);
+        }
+    }
+
+    private static void submit(FabricStateReplica replica, String requestId) throws Exception {
+        Command command = new Command.ReserveAddress(Address.parse("10.0.0.9"), new NodeName("node"));
+        get(replica.submit(Actor.system("test"), new RequestId(requestId), command));
     }
 
     private void assertEveryMemberReads(List<String> expected) throws Exception {
