@@ -11,34 +11,68 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A Markdown document parsed into shell commands and their expected output. An indented line such as {@code m1$ fabric
- * status} gives the host and the command. The lines below it are the output, which is omitted if it does not matter.
+ * A Markdown page parsed into the steps that {@link RunbookTest} executes.
+ *
+ * <p>A line that is indented by four spaces, such as {@code m1$ fabric status}, gives a host and a command. The lines
+ * below it are the expected output. A command without output must exit with status 0. A line {@code ...} stands for
+ * omitted lines, and a single {@code ?} for output that is not recorded yet. The command {@code ^C} stops the host's
+ * manager or agent. Fenced blocks are ignored. Hosts get the addresses 10.77.0.11, 10.77.0.12 and so on in order of
+ * first appearance, and the name {@code HOST.example.net}. All hosts share one working directory.
+ *
+ * <p>An HTML comment on a line of its own declares a step that the reader does not see:
+ *
+ * <ul>
+ *   <li>{@code <!-- given: managers m1 m2; peers web-1 -->} creates a cluster on the first manager, joins the other
+ *       nodes in order, and waits until every peer reaches the first manager. The peers are optional.
+ *   <li>{@code <!-- run: HOST$ command -->} runs a command, which must succeed.
+ *   <li>{@code <!-- until: HOST$ command -->} repeats a command until it succeeds.
+ *   <li>{@code <!-- crash: m1 m2 -->} kills all processes of the hosts and deletes their WireGuard interfaces.
+ *   <li>{@code <!-- renumber: m1 m2 -->} moves the hosts from 10.77.0.x to 10.78.0.x.
+ * </ul>
  */
 final class MarkdownCommandParser {
     private static final Pattern PROMPT = Pattern.compile("( {4,})([a-z][a-z0-9-]*)\\$ (.+)");
-    private static final Pattern HEADING = Pattern.compile("#+ (.+)");
+    private static final Pattern DIRECTIVE = Pattern.compile("\\s*<!-- ([a-z]+): (.+) -->");
+    private static final Pattern CLUSTER = Pattern.compile("managers ([a-z0-9 -]+)(?:; peers ([a-z0-9 -]+))?");
 
     private final Path file;
     private final List<String> lines;
-    private final List<Entry> entries = new ArrayList<>();
+    private final List<Step> steps = new ArrayList<>();
     private final List<String> orphanedLines = new ArrayList<>();
 
-    /** One shell command in the document, with its zero-based line number, host and expected output. */
-    record Entry(String section, int line, String indent, String host, String command, List<String> output) {
+    /** One action on one host. */
+    sealed interface Step {
+        String host();
+    }
+
+    /** A command that the page shows, with its zero-based line number and expected output. */
+    record Entry(int line, String indent, String host, String command, List<String> output) implements Step {
         Entry {
             output = List.copyOf(output);
         }
 
         Entry with(String newCommand, List<String> newOutput) {
-            return new Entry(section, line, indent, host, newCommand, newOutput);
+            return new Entry(line, indent, host, newCommand, newOutput);
         }
 
         /** Parses a shell command line such as {@code m1$ fabric status}. The entry belongs to no document. */
         static Entry of(String line, String... output) {
             String[] parts = line.split("\\$ ", 2);
-            return new Entry("", 0, "", parts[0], parts[1], List.of(output));
+            return new Entry(0, "", parts[0], parts[1], List.of(output));
         }
     }
+
+    /** A command that the page hides. If {@code repeated}, it is retried until it succeeds. */
+    record Setup(Entry entry, boolean repeated) implements Step {
+        @Override
+        public String host() {
+            return entry.host();
+        }
+    }
+
+    record Crash(String host) implements Step {}
+
+    record Renumber(String host) implements Step {}
 
     private MarkdownCommandParser(Path file, List<String> lines) {
         this.file = file;
@@ -52,21 +86,59 @@ final class MarkdownCommandParser {
     }
 
     private void parse() {
-        String section = "";
+        boolean fenced = false;
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);
-            Matcher heading = HEADING.matcher(line);
+            fenced ^= line.strip().startsWith("```");
+            if (fenced) {
+                continue;
+            }
+            Matcher directive = DIRECTIVE.matcher(line);
             Matcher prompt = PROMPT.matcher(line);
-            if (heading.matches()) {
-                section = heading.group(1);
+            if (directive.matches()) {
+                steps.addAll(parseDirective(directive.group(1), directive.group(2)));
             } else if (prompt.matches()) {
                 List<String> output = readOutput(i + 1, prompt.group(1));
-                entries.add(new Entry(section, i, prompt.group(1), prompt.group(2), prompt.group(3), output));
+                steps.add(new Entry(i, prompt.group(1), prompt.group(2), prompt.group(3), output));
                 i += output.size();
-            } else if (line.startsWith("    ") || line.startsWith("```")) {
+            } else if (line.startsWith("    ")) {
                 orphanedLines.add(file.getFileName() + ":" + (i + 1) + ": " + line.strip());
             }
         }
+    }
+
+    /** Returns the steps of a comment. Comments for other tools have none. */
+    private List<? extends Step> parseDirective(String name, String argument) {
+        return switch (name) {
+            case "given" -> clusterSetup(argument);
+            case "run" -> List.of(new Setup(Entry.of(argument), false));
+            case "until" -> List.of(new Setup(Entry.of(argument), true));
+            case "crash" -> words(argument).stream().map(Crash::new).toList();
+            case "renumber" -> words(argument).stream().map(Renumber::new).toList();
+            default -> List.of();
+        };
+    }
+
+    private List<Setup> clusterSetup(String description) {
+        Matcher cluster = CLUSTER.matcher(description);
+        if (!cluster.matches()) {
+            throw new IllegalArgumentException(
+                    file + ": expected 'given: managers HOST...; peers HOST...', but found: " + description);
+        }
+        List<String> managers = words(cluster.group(1));
+        List<String> peers = cluster.group(2) == null ? List.of() : words(cluster.group(2));
+        List<Setup> setup = new ArrayList<>();
+        for (String manager : managers) {
+            String command = setup.isEmpty() ? "fabric server init" : "fabric server join --token TOKEN";
+            setup.add(new Setup(Entry.of(manager + "$ " + command), false));
+        }
+        peers.forEach(peer -> setup.add(new Setup(Entry.of(peer + "$ fabric peer join --token TOKEN"), false)));
+        peers.forEach(peer -> setup.add(new Setup(Entry.of(peer + "$ ping -c 1 -W 1 10.120.0.1"), true)));
+        return setup;
+    }
+
+    private static List<String> words(String text) {
+        return List.of(text.strip().split(" +", -1));
     }
 
     /** Returns the output lines below a command, without trailing blank lines. */
@@ -84,16 +156,24 @@ final class MarkdownCommandParser {
                 .toList();
     }
 
+    List<Step> steps() {
+        return List.copyOf(steps);
+    }
+
+    /** Returns the commands that the page shows. */
     List<Entry> entries() {
-        return List.copyOf(entries);
+        return steps.stream()
+                .filter(Entry.class::isInstance)
+                .map(Entry.class::cast)
+                .toList();
     }
 
     /** Returns the hostnames in order of first appearance. */
     List<String> hosts() {
-        return entries.stream().map(Entry::host).distinct().toList();
+        return steps.stream().map(Step::host).distinct().toList();
     }
 
-    /** Returns the code lines that are not part of any command and are therefore never run. */
+    /** Returns the indented lines that are not part of any command and are therefore never run. */
     List<String> orphanedLines() {
         return List.copyOf(orphanedLines);
     }

@@ -2,81 +2,88 @@ package io.wgfabric.scale.docs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.wgfabric.scale.docs.MarkdownCommandParser.Crash;
 import io.wgfabric.scale.docs.MarkdownCommandParser.Entry;
+import io.wgfabric.scale.docs.MarkdownCommandParser.Renumber;
+import io.wgfabric.scale.docs.MarkdownCommandParser.Setup;
+import io.wgfabric.scale.docs.MarkdownCommandParser.Step;
 import io.wgfabric.scale.docs.ShellTranscriptRunner.StepResult;
-import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests the example commands in the documentation on a real cluster. Each command's output must match the document.
- * With {@code -Drunbook.write=true}, the document is updated with the actual output.
+ * Runs every documentation page that has a transcript on its own new hosts. Each command's output must match the page.
+ * {@link MarkdownCommandParser} describes the syntax. {@code -Drunbook.page=dns} selects one page, and
+ * {@code -Drunbook.write=true} updates the pages with the actual output.
  */
 final class RunbookTest {
     private static final boolean UPDATE_DOCUMENT = Boolean.getBoolean("runbook.write");
-
-    private static final Map<String, List<String>> HOSTS_TO_CRASH = Map.ofEntries(
-            Map.entry("Replace a dead manager", List.of("m3")),
-            Map.entry("Lose the majority", List.of("m1", "m2")),
-            Map.entry("Restore when no manager is left", List.of("m1", "m3")),
-            Map.entry("The first disk", List.of("m1")),
-            Map.entry("The second disk", List.of("m2")),
-            Map.entry("The third disk", List.of("m3")),
-            Map.entry("All disks", List.of("m1", "m2", "m3")));
-
-    /** The hosts whose IP address changes, keyed by runbook heading. It changes before that section runs. */
-    private static final Map<String, List<String>> HOSTS_TO_RENUMBER =
-            Map.of("Move the managers", List.of("m1", "m2", "m3"));
+    private static final String SELECTED_PAGE = System.getProperty("runbook.page", "");
 
     private final Map<Entry, Entry> updatedEntries = new HashMap<>();
-    private final Map<String, List<Duration>> sectionTimes = new LinkedHashMap<>();
+
+    static List<Path> pages() throws IOException {
+        List<Path> pages = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(Path.of("..", "docs"))) {
+            for (Path file : files.filter(RunbookTest::isSelected).sorted().toList()) {
+                if (!MarkdownCommandParser.read(file).entries().isEmpty()) {
+                    pages.add(file);
+                }
+            }
+        }
+        return pages;
+    }
+
+    private static boolean isSelected(Path file) {
+        return SELECTED_PAGE.isEmpty() ? file.toString().endsWith(".md") : file.endsWith(SELECTED_PAGE + ".md");
+    }
 
     @Tag("runbook")
     @ParameterizedTest
-    @ValueSource(strings = {"RUNBOOK.md", "COMPARISON.md"})
-    void commandOutputMatchesDocument(String name) throws IOException {
-        runDocument(name);
+    @MethodSource("pages")
+    void commandOutputMatchesPage(Path page) throws IOException {
+        runPage(page);
     }
 
     @Tag("drills")
     @Test
     void recoversFromLossOfEachDiskAndOfAllDisks() throws IOException {
-        runDocument("DRILL.md");
-        sectionTimes.forEach((section, durations) -> System.out.println(section + ": " + durations.size()
-                + " commands in " + Durations.format(durations.stream().reduce(Duration.ZERO, Duration::plus))));
+        runPage(Path.of("src", "test", "resources", "disk-loss-drill.md"));
     }
 
-    private void runDocument(String name) throws IOException {
-        MarkdownCommandParser document = MarkdownCommandParser.read(Path.of("..", "docs", name));
-        assertEquals(List.of(), document.orphanedLines(), "code blocks that are not part of any command");
+    private void runPage(Path page) throws IOException {
+        MarkdownCommandParser document = MarkdownCommandParser.read(page);
+        assertEquals(List.of(), document.orphanedLines(), "indented lines that are not part of any command");
         List<String> failures = new ArrayList<>();
         try (ShellTranscriptRunner runner = new ShellTranscriptRunner(document.hosts())) {
-            String section = "";
-            for (Entry entry : document.entries()) {
-                if (!entry.section().equals(section)) {
-                    section = entry.section();
-                    HOSTS_TO_CRASH.getOrDefault(section, List.of()).forEach(runner::crash);
-                    HOSTS_TO_RENUMBER.getOrDefault(section, List.of()).forEach(runner::changeAddress);
-                }
-                long startNanos = System.nanoTime();
-                String failure = runEntry(runner, entry);
-                sectionTimes.computeIfAbsent(section, key -> new ArrayList<>()).add(Durations.since(startNanos));
-                if (!failure.isEmpty()) {
-                    failures.add(name + ":" + (entry.line() + 1) + ": " + entry.host() + "$ " + entry.command() + "\n"
-                            + failure);
+            for (Step step : document.steps()) {
+                if (step instanceof Setup setup) {
+                    runner.run(setup);
+                } else if (step instanceof Crash) {
+                    runner.crash(step.host());
+                } else if (step instanceof Renumber) {
+                    runner.changeAddress(step.host());
+                } else if (step instanceof Entry entry) {
+                    String failure = runEntry(runner, entry);
+                    if (!failure.isEmpty()) {
+                        failures.add(page + ":" + (entry.line() + 1) + ": " + entry.host() + "$ " + entry.command()
+                                + "\n" + failure);
+                    }
                 }
             }
+        } catch (TestClusterException e) {
+            failures.add(page + ": " + e.getMessage());
         }
         document.rewrite(updatedEntries);
         assertEquals("", String.join("\n\n", failures));

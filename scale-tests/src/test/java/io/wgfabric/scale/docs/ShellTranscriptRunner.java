@@ -2,6 +2,7 @@ package io.wgfabric.scale.docs;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.docs.MarkdownCommandParser.Entry;
+import io.wgfabric.scale.docs.MarkdownCommandParser.Setup;
 import io.wgfabric.scale.docs.TestHostShell.CommandOutput;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
@@ -35,8 +36,8 @@ final class ShellTranscriptRunner implements AutoCloseable {
     private static final Pattern WAITING_LINE = Pattern.compile("[Ww]aiting for .*");
 
     /** Matches read-only commands. These are retried until the cluster has converged. */
-    private static final Pattern READ_ONLY_COMMAND =
-            Pattern.compile("(fabric (\\w+ )?(list|show|status|doctor|routes \\S+)|ping|wg show)\\b(?!.*--approve).*");
+    private static final Pattern READ_ONLY_COMMAND = Pattern.compile(
+            "(fabric (\\w+ )?(list|show|status|doctor|routes \\S+)|ping|getent|dig|wg show)\\b(?!.*--approve).*");
 
     /** Matches a log line of a manager or agent. */
     private static final Pattern LOG_LINE = Pattern.compile("[0-9-]{10}T[0-9:.]+Z (DEBUG|INFO|WARN|ERROR) .*");
@@ -49,6 +50,8 @@ final class ShellTranscriptRunner implements AutoCloseable {
 
     /** How long to retry a command until its output matches. A CA rotation can take up to a minute. */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(100);
+
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     private final NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.ROUTED);
     private final Map<String, TestHostShell> terminals = new LinkedHashMap<>();
@@ -108,7 +111,21 @@ final class ShellTranscriptRunner implements AutoCloseable {
      */
     record StepResult(String command, List<String> lines, int status) {}
 
+    /** Runs a command. A read-only command is retried until its output matches. */
     StepResult run(Entry entry) {
+        return run(entry, READ_ONLY_COMMAND.matcher(entry.command()).matches());
+    }
+
+    /** Runs a command that a page hides, and throws if it fails. */
+    void run(Setup setup) {
+        StepResult result = run(setup.entry(), setup.repeated());
+        if (result.status() != 0) {
+            throw new TestClusterException(setup.host() + "$ " + result.command() + " exited with status "
+                    + result.status() + ":\n" + String.join("\n", result.lines()));
+        }
+    }
+
+    private StepResult run(Entry entry, boolean retried) {
         String command = ID.matcher(entry.command())
                 .replaceAll(id -> Matcher.quoteReplacement(ids.getOrDefault(idType(id.group()), id.group())));
         TestHostShell terminal = terminal(entry.host());
@@ -127,10 +144,8 @@ final class ShellTranscriptRunner implements AutoCloseable {
         } else {
             output = terminal.run(line);
             long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
-            while (READ_ONLY_COMMAND.matcher(command).matches()
-                    && shouldRetry(entry, output)
-                    && System.nanoTime() < deadline) {
-                Await.sleep(Duration.ofMillis(500));
+            while (retried && shouldRetry(entry, output) && System.nanoTime() < deadline) {
+                Await.sleep(RETRY_INTERVAL);
                 output = terminal.run(line);
             }
         }
