@@ -3,9 +3,13 @@ package io.wgfabric.scale.report;
 import static io.wgfabric.scale.report.NumberFormats.format;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /** Renders a report as a single self-contained HTML page that has no scripts and is also well-formed XML. */
@@ -13,7 +17,6 @@ final class HtmlReportRenderer {
     private static final int MAX_MARKERS = 100;
     private static final int MAX_FAILED_ROWS = 12;
     private static final int MAX_FAILED_NAMES = 10;
-    private static final double[] PERCENTILES = {50, 90, 99, 99.9, 100};
 
     /** The markup rendered so far, already escaped. */
     private final StringBuilder body = new StringBuilder();
@@ -27,9 +30,10 @@ final class HtmlReportRenderer {
     static String render(LoadTestResults report) {
         HtmlReportRenderer renderer = new HtmlReportRenderer(report);
         renderer.appendHeader();
-        renderer.appendTimeline();
-        renderer.appendLatencies();
         renderer.appendReachability();
+        renderer.appendLatencies();
+        renderer.appendTimeline();
+        renderer.appendDistributions();
         renderer.appendDetails();
         return document(report.title(), renderer.body.toString());
     }
@@ -53,18 +57,29 @@ final class HtmlReportRenderer {
     private void appendHeader() {
         HtmlBuilder out = new HtmlBuilder();
         out.textElement("h1", report.title());
-        out.textElement(
-                "p",
-                report.startTime() + " · duration " + format(report.duration().toNanos() / 1e9) + " s");
+        Stream<String> run = Stream.of(
+                report.startTime().toString(),
+                "duration " + format(report.duration().toNanos() / 1e9) + " s");
+        Stream<String> machine = report.entries().stream()
+                .filter(entry -> entry.group().equals(SystemInfo.GROUP))
+                .map(entry -> entry.name() + ": " + withUnit(entry));
+        out.textElement("p", Stream.concat(run, machine).collect(Collectors.joining(" · ")));
         out.open("div", "class", "tiles");
         for (ReportEntry entry : report.headlines()) {
-            out.open("div", "class", "tile").open("b").text(entry.text());
+            out.open("div", "class", "tile")
+                    .textElement("h3", entry.name())
+                    .open("b")
+                    .text(entry.text());
             if (!entry.unit().isEmpty()) {
                 out.textElement("small", " " + entry.unit());
             }
-            out.close().textElement("span", entry.name()).close();
+            out.close().textElement("span", entry.note()).close();
         }
         append(out.close());
+    }
+
+    private static String withUnit(ReportEntry entry) {
+        return (entry.text() + " " + entry.unit()).strip();
     }
 
     private void appendTimeline() {
@@ -107,49 +122,72 @@ final class HtmlReportRenderer {
             return;
         }
         append(new HtmlBuilder().textElement("h2", "Latencies"));
+        HtmlTableBuilder table = new HtmlTableBuilder(row("interval", "samples", Percentile::label));
+        report.series()
+                .forEach((name, histogram) -> table.addRow(row(
+                        name, format((double) histogram.getTotalCount()), percentile -> percentile.format(histogram))));
+        appendCard(table.build());
+        append(new HtmlBuilder().textElement("p", "A dash means that there are too few samples for the percentile."));
+    }
+
+    private static String[] row(String name, String samples, Function<Percentile, String> cell) {
+        return Stream.concat(
+                        Stream.of(name, samples),
+                        Arrays.stream(Percentile.values()).map(cell))
+                .toArray(String[]::new);
+    }
+
+    /** Plots the series that have enough samples for a curve. */
+    private void appendDistributions() {
+        Map<String, Histogram> plotted = new LinkedHashMap<>(report.series());
+        plotted.values().removeIf(histogram -> !Percentile.P99.isMeaningful(histogram));
+        if (plotted.isEmpty()) {
+            return;
+        }
+        append(new HtmlBuilder().textElement("h2", "Latency distributions"));
         body.append("<div class=\"plots\">\n");
-        report.series().forEach((name, histogram) -> {
+        plotted.forEach((name, histogram) -> {
             String samples = format((double) histogram.getTotalCount()) + " samples";
             HtmlBuilder title = new HtmlBuilder().textElement("h3", name).textElement("p", samples);
             appendCard(title + PercentilePlot.render(name, histogram));
         });
         body.append("</div>\n");
-        HtmlTableBuilder table = new HtmlTableBuilder("latency", "count", "p50", "p90", "p99", "p99.9", "max");
-        report.series().forEach((name, histogram) -> table.addRow(cells(name, histogram)));
-        appendCard(table.build());
     }
 
-    private static String[] cells(String name, Histogram histogram) {
-        List<String> cells = new ArrayList<>(List.of(name, format((double) histogram.getTotalCount())));
-        for (double percentile : PERCENTILES) {
-            double micros = (double) histogram.getValueAtPercentile(percentile);
-            cells.add(histogram.getTotalCount() == 0 ? "–" : NumberFormats.formatMicros(micros));
-        }
-        return cells.toArray(String[]::new);
-    }
-
+    /** Shows one line per phase, and the matrix only where it has unreachable pairs to locate. */
     private void appendReachability() {
+        if (report.reachability().isEmpty()) {
+            return;
+        }
+        append(new HtmlBuilder().textElement("h2", "Reachability"));
+        StringBuilder card = new StringBuilder();
         int plotId = 0;
         for (Map.Entry<String, ReachabilityMatrix> entry : report.reachability().entrySet()) {
             ReachabilityMatrix matrix = entry.getValue();
-            append(new HtmlBuilder().textElement("h2", "Reachability " + entry.getKey()));
-            HtmlBuilder summary = new HtmlBuilder();
             boolean allReachable = matrix.failureCount() == 0;
             String text = (allReachable ? "✓ " : "✗ ") + format(matrix.pairCount() - matrix.failureCount()) + " of "
-                    + format(matrix.pairCount()) + " source-destination pairs are reachable among "
-                    + matrix.names().size() + " nodes";
-            summary.textElement("p", text, "class", allReachable ? "passed" : "failed");
-            summary.open("div", "class", "legend");
-            appendLegendItem(summary, "good", "reachable");
-            appendLegendItem(summary, "bad", "unreachable");
-            appendLegendItem(summary, "self", "same node");
-            summary.textElement("span", "rows are sources, columns are destinations");
-            summary.close();
-            plotId++;
-            appendCard(summary
-                    + (matrix.names().isEmpty() ? "" : ReachabilityPlot.render(matrix, String.valueOf(plotId)))
-                    + renderFailures(matrix));
+                    + format(matrix.pairCount()) + " source-destination pairs among "
+                    + matrix.names().size()
+                    + " nodes were reachable " + entry.getKey();
+            card.append(new HtmlBuilder().textElement("p", text, "class", allReachable ? "passed" : "failed"));
+            if (!allReachable) {
+                plotId++;
+                card.append(renderLegend())
+                        .append(ReachabilityPlot.render(matrix, String.valueOf(plotId)))
+                        .append(renderFailures(matrix));
+            }
         }
+        appendCard(card.toString());
+    }
+
+    private static String renderLegend() {
+        HtmlBuilder legend = new HtmlBuilder().open("div", "class", "legend");
+        appendLegendItem(legend, "good", "reachable");
+        appendLegendItem(legend, "bad", "unreachable");
+        appendLegendItem(legend, "self", "same node");
+        return legend.textElement("span", "rows are sources, columns are destinations")
+                .close()
+                .toString();
     }
 
     private static void appendLegendItem(HtmlBuilder out, String cssClass, String text) {
@@ -188,6 +226,7 @@ final class HtmlReportRenderer {
         report.entries()
                 .forEach(entry -> groups.computeIfAbsent(entry.group(), name -> new ArrayList<>())
                         .add(entry));
+        groups.remove(SystemInfo.GROUP);
         if (groups.isEmpty()) {
             return;
         }
@@ -195,7 +234,7 @@ final class HtmlReportRenderer {
         body.append("<div class=\"facts\">\n");
         groups.forEach((name, entries) -> {
             HtmlTableBuilder table = new HtmlTableBuilder();
-            entries.forEach(entry -> table.addRow(entry.name(), (entry.text() + " " + entry.unit()).strip()));
+            entries.forEach(entry -> table.addRow(entry.name(), withUnit(entry)));
             appendCard(new HtmlBuilder().textElement("h3", name) + table.build());
         });
         body.append("</div>\n");

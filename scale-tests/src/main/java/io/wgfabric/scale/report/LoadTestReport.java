@@ -1,6 +1,7 @@
 package io.wgfabric.scale.report;
 
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.scale.report.NumberFormats.DisplayTimeUnit;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -10,10 +11,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -69,12 +72,32 @@ public final class LoadTestReport {
         reachability.put(phase, matrix);
     }
 
-    /** Adds a headline metric to the top of the HTML report. About five fit there. */
-    public synchronized void addHeadline(String name, double value, String unit) {
-        headlines.add(ReportEntry.of("", name, value, unit));
+    public void addHeadline(String name, double value, String unit) {
+        addHeadline(name, value, unit, "");
     }
 
-    /** Adds a number to the report under a heading such as {@code machine} or a manager's name. */
+    /** Adds a metric to the top of the HTML report, with a note that qualifies it. About six fit there. */
+    public synchronized void addHeadline(String name, double value, String unit, String note) {
+        headlines.add(ReportEntry.headline(name, value, unit, note));
+    }
+
+    /** Adds the median of a series as a headline. The note continues with the other percentiles. */
+    public void addHeadline(String name, LatencySeries latencies, String note) {
+        Histogram histogram = latencies.histogram();
+        double median = (double) Percentile.P50.micros(histogram);
+        DisplayTimeUnit unit = DisplayTimeUnit.of(median);
+        String others = Arrays.stream(Percentile.values())
+                .filter(percentile -> percentile != Percentile.P50 && percentile.isMeaningful(histogram))
+                .map(percentile -> percentile.label() + " " + percentile.format(histogram))
+                .collect(Collectors.joining(", "));
+        addHeadline(
+                name,
+                median / unit.micros(),
+                unit.symbol(),
+                note + "; median of " + histogram.getTotalCount() + ", " + others);
+    }
+
+    /** Adds a number to the report under a heading such as a manager's name. */
     public synchronized void addEntry(String group, String name, double value, String unit) {
         entries.add(ReportEntry.of(group, name, value, unit));
     }
@@ -83,6 +106,7 @@ public final class LoadTestReport {
         entries.add(ReportEntry.of(group, name, text));
     }
 
+    /** Adds the hardware and software of this machine. The HTML report shows them above the headlines. */
     public synchronized void addSystemInfo() {
         entries.addAll(SystemInfo.entries());
     }

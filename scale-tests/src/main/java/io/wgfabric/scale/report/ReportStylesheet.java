@@ -15,12 +15,13 @@ final class ReportStylesheet {
             body { margin: 0 auto; padding: 32px 24px 64px; max-width: 1160px; background: var(--plane); color: var(--ink);
               font: 15px/1.5 system-ui, -apple-system, "Segoe UI", "DejaVu Sans", sans-serif; }
             h1 { font-size: 26px; line-height: 1.25; margin: 0; font-weight: 650; }
-            h2 { font-size: 18px; margin: 40px 0 12px; font-weight: 650; }
+            h2 { font-size: 18px; margin: 28px 0 10px; font-weight: 650; }
             h3 { font-size: 15px; margin: 0; font-weight: 600; overflow-wrap: anywhere; }
-            p { margin: 4px 0; color: var(--second); max-width: 90ch; overflow-wrap: anywhere; }
-            .tiles { display: flex; flex-wrap: wrap; gap: 12px; margin-top: 24px; }
+            p { margin: 4px 0; color: var(--second); overflow-wrap: anywhere; }
+            .tiles { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 320px), 1fr)); gap: 12px;
+              margin-top: 20px; }
             .tile, .card { background: var(--surface); border: 1px solid var(--edge); border-radius: 8px; }
-            .tile { padding: 12px 18px; min-width: 150px; flex: 1 1 150px; }
+            .tile { padding: 12px 18px; }
             .tile b { display: block; font-size: 28px; line-height: 1.3; font-weight: 600; }
             .tile small { font-size: 16px; font-weight: 400; color: var(--second); }
             .tile span { color: var(--second); font-size: 13px; }

@@ -52,8 +52,11 @@ abstract class AbstractClusterScaleTest {
     private static final Duration IDLE_DURATION = Duration.ofSeconds(Integer.getInteger("fabric.idle.seconds", 60));
     private static final int REPEATS = Integer.getInteger("fabric.repeats", 3);
 
-    private final LoadTestReport report = new LoadTestReport(MANAGERS + " managers and " + PEERS
-            + " peers: leader crash, " + LATE_PEERS + " more peers, key rotation, token revocation");
+    private static final String FAILOVER = "leader killed → token created";
+    private static final String ROTATION = "key rotation: request → both new keys on all nodes";
+
+    private final LoadTestReport report =
+            new LoadTestReport(MANAGERS + " managers and " + PEERS + " peers on one machine");
 
     private final Instant startTime = Instant.now().minus(report.elapsed());
 
@@ -87,11 +90,25 @@ abstract class AbstractClusterScaleTest {
         MeshReachability mesh = assertFullMesh("after all nodes joined", MANAGERS + PEERS);
         Duration meshedAt = report.elapsed();
         peers.forEach(peer -> recordJoin("join", peer));
-        report.addHeadline("peers", PEERS, "");
-        report.addHeadline("time from bootstrap until all nodes joined", seconds(joinedAt), "s");
-        report.addHeadline("joins per second", PEERS / seconds(joinedAt.minus(start)), "/s");
-        report.addHeadline("time from bootstrap to full mesh", seconds(meshedAt), "s");
-        report.addEntry("times", "peers joined", seconds(joinedAt.minus(start)), "s");
+        double joinSeconds = seconds(joinedAt.minus(start));
+        report.addHeadline(
+                "Join rate",
+                PEERS / joinSeconds,
+                "peers/s",
+                PEERS + " peers in " + Math.round(joinSeconds)
+                        + " s, including the start of each peer's host and JVM on the same CPUs");
+        report.addHeadline(
+                "Join latency",
+                report.series("join: process start → first ping"),
+                "from process start to the first ping");
+        int nodes = mesh.nodes().size();
+        report.addHeadline(
+                "Reachability",
+                nodes * (nodes - 1),
+                "pairs",
+                "every pair of " + nodes + " nodes in both directions, over IPv4 and IPv6; all addresses are unique");
+        report.addEntry("times", "bootstrap to full mesh", seconds(meshedAt), "s");
+        report.addEntry("times", "peers joined", joinSeconds, "s");
         report.addEntry("times", "all pairs probed after the joins", seconds(mesh.elapsed()), "s");
     }
 
@@ -134,7 +151,7 @@ abstract class AbstractClusterScaleTest {
         IdleResourceUsage usage = IdleResourceUsage.measure(cluster, IDLE_DURATION);
         usage.addTo(report);
         double cpuPercent = usage.totalCpuPercent();
-        report.addHeadline("idle CPU usage of all nodes, of one CPU", cpuPercent, "%");
+        report.addHeadline("Idle cost of all nodes", cpuPercent, "% of one CPU", usage.describeNodes());
         assertTrue(
                 cpuPercent < 100.0 * Runtime.getRuntime().availableProcessors(),
                 "idle nodes saturate the CPUs: " + cpuPercent + "% of one CPU");
@@ -154,7 +171,7 @@ abstract class AbstractClusterScaleTest {
             Duration killedAt = report.elapsed();
             List<FabricNode> latePeers = cluster.addPeers(LATE_PEERS);
             Duration joinedAt = report.elapsed();
-            assertFullMesh("while " + leader.name() + " is down", MANAGERS - 1 + PEERS + LATE_PEERS);
+            assertFullMesh("while " + leader.name() + " was down", MANAGERS - 1 + PEERS + LATE_PEERS);
             report.addEntry("times", "late peers joined", seconds(joinedAt.minus(killedAt)), "s");
             latePeers.forEach(peer -> recordJoin("join after leader crash", peer));
             assertEquals(0, pings.measureDuring(() -> {}).lost(), "packets lost during the leader crash");
@@ -168,6 +185,10 @@ abstract class AbstractClusterScaleTest {
             restart(killLeader());
             System.out.println("State of all managers: " + cluster.awaitConsistentState());
         }
+        report.addHeadline(
+                "Failover",
+                report.series(FAILOVER),
+                "from killing the leader to the next write; no packet was lost in the first failover, which ran under traffic");
     }
 
     /** Kills the Raft leader. Returns the killed node once another manager has issued a token. */
@@ -177,7 +198,7 @@ abstract class AbstractClusterScaleTest {
         report.recordEvent(EventType.KILLED, leader.name());
         long killedAt = System.nanoTime();
         cluster.createToken(NodeRole.PEER, 1);
-        report.series("leader killed → token created").recordSince(killedAt);
+        report.series(FAILOVER).recordSince(killedAt);
         return leader;
     }
 
@@ -216,11 +237,12 @@ abstract class AbstractClusterScaleTest {
                 long start = System.nanoTime();
                 report.recordEvent(EventType.ROTATED, rotated.name());
                 cluster.rotateKeys(rotated);
-                report.series("key rotation: request → both new keys on all nodes")
-                        .recordSince(start);
+                report.series(ROTATION).recordSince(start);
                 assertEquals(0, pings.measureDuring(() -> {}).lost(), "packets lost during key rotation");
             }
         }
+        report.addHeadline(
+                "Key rotation", report.series(ROTATION), "until all nodes use a peer's new keys; no packet was lost");
     }
 
     @Test

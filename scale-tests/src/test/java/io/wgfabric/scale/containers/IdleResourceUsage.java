@@ -7,15 +7,21 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ProcessResourceUsage;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Measures the CPU and memory usage of the nodes of an idle cluster. */
 final class IdleResourceUsage {
     private static final double KIB_PER_MIB = 1_024;
 
+    private static final String CPU_USAGE = "CPU usage, %";
+    private static final String RESIDENT_MEMORY = "resident memory, MiB";
     private static final String ANONYMOUS_MEMORY = "anonymous memory, MiB";
 
     private static final List<String> PROGRAMS = List.of("java", "wireguard-go");
@@ -59,10 +65,10 @@ final class IdleResourceUsage {
             double cpuNanos =
                     last.cpu(process.name()).minus(first.cpu(process.name())).toNanos();
             double cpuPercent = 100 * cpuNanos / (last.nanos() - first.nanos());
-            String group = "idle " + role + ": " + process.name();
-            add(group, "resident memory, MiB", process.residentKib() / KIB_PER_MIB);
+            String group = group(role, process.name());
+            add(group, RESIDENT_MEMORY, process.residentKib() / KIB_PER_MIB);
             add(group, ANONYMOUS_MEMORY, process.anonymousKib() / KIB_PER_MIB);
-            add(group, "CPU usage, %", cpuPercent);
+            add(group, CPU_USAGE, cpuPercent);
             totalCpuPercent += cpuPercent;
         }
     }
@@ -77,13 +83,39 @@ final class IdleResourceUsage {
         return totalCpuPercent;
     }
 
+    /** Describes the cost of a typical peer and manager: the sum of the medians of its programs. */
+    String describeNodes() {
+        return Stream.of("peer", "manager")
+                .map(role -> String.format(
+                        Locale.ROOT,
+                        "%s: %.2f%% and %.0f MiB",
+                        role,
+                        typical(role, CPU_USAGE),
+                        typical(role, RESIDENT_MEMORY)))
+                .collect(Collectors.joining("; ", "median ", ", including any wireguard-go"));
+    }
+
+    private double typical(String role, String metric) {
+        return PROGRAMS.stream()
+                .map(program ->
+                        values.getOrDefault(group(role, program), Map.of()).getOrDefault(metric, List.of(0.0)))
+                .mapToDouble(IdleResourceUsage::median)
+                .sum();
+    }
+
+    private static String group(String role, String program) {
+        return "idle " + role + ": " + program;
+    }
+
+    private static double median(List<Double> samples) {
+        return samples.stream().sorted().toList().get(samples.size() / 2);
+    }
+
     void addTo(LoadTestReport report) {
         values.forEach((group, metrics) -> metrics.forEach((name, samples) -> {
             String[] nameAndUnit = name.split(", ", -1);
-            double[] sorted =
-                    samples.stream().mapToDouble(Double::doubleValue).sorted().toArray();
-            report.addEntry(group, nameAndUnit[0] + ", median", sorted[sorted.length / 2], nameAndUnit[1]);
-            report.addEntry(group, nameAndUnit[0] + ", max", sorted[sorted.length - 1], nameAndUnit[1]);
+            report.addEntry(group, nameAndUnit[0] + ", median", median(samples), nameAndUnit[1]);
+            report.addEntry(group, nameAndUnit[0] + ", max", Collections.max(samples), nameAndUnit[1]);
         }));
         values.forEach((group, metrics) -> report.addEntry(
                 "all idle nodes",

@@ -97,6 +97,31 @@ class LoadTestReportTest {
     }
 
     @Test
+    void fewSamplesGetNeitherAChartNorHighPercentiles() throws IOException {
+        LoadTestReport report = new LoadTestReport("few");
+        List.of(100, 200, 300).forEach(millis -> report.series("failover").record(Duration.ofMillis(millis)));
+        report.addHeadline("Failover", report.series("failover"), "until the next write");
+
+        Document page = renderPage(report);
+
+        assertEquals(List.of(), elements(page, "svg"));
+        assertEquals(
+                List.of("failover", "3", "200 ms", "–", "–", "–", "300 ms"),
+                elements(page, "td").stream().map(Element::getTextContent).toList());
+        assertEquals(
+                "until the next write; median of 3, max 300 ms",
+                elements(page, "span").get(0).getTextContent());
+    }
+
+    @Test
+    void showsTheHardwareAboveTheFigures() throws IOException {
+        String subtitle =
+                elements(renderPage(SampleReports.large()), "p").get(0).getTextContent();
+
+        assertTrue(subtitle.contains("CPUs: " + Runtime.getRuntime().availableProcessors()), subtitle);
+    }
+
+    @Test
     void escapesMarkupInNames() throws IOException {
         LoadTestReport report = new LoadTestReport(MALICIOUS_TEXT);
         report.recordEvent(NodeTimelineEvent.EventType.JOINED, MALICIOUS_TEXT);
@@ -168,7 +193,7 @@ class LoadTestReportTest {
         Document page = renderPage(report);
 
         assertEquals(
-                "✗ 9 of 12 source-destination pairs are reachable among 4 nodes",
+                "✗ 9 of 12 source-destination pairs among 4 nodes were reachable then",
                 elements(page, "p").get(1).getTextContent());
         List<String> titles =
                 elements(page, "title").stream().map(Element::getTextContent).toList();
@@ -209,7 +234,7 @@ class LoadTestReportTest {
             assertFalse(element.hasAttribute("href") || element.hasAttribute("src"), element.getTagName());
         }
         assertFalse(ReportStylesheet.CSS.contains("url("));
-        assertEquals(8 + 1 + 1, elements(page, "svg").size());
+        assertEquals(5 + 1 + 1, elements(page, "svg").size());
     }
 
     @Test
