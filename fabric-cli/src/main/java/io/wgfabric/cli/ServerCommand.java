@@ -238,6 +238,8 @@ final class ServerCommand {
                         + " add two more managers with 'fabric token create --role manager'.");
             }
             out.println();
+            out.println("The web UI is at https://" + settings.apiAddress()
+                    + "/ui/. For a sign-in link, run 'fabric operator login'.");
             out.println("The admin credential is in " + serverOptions.dataDir().resolve("operator.json")
                     + "; anyone who can read it has full control of the cluster.");
         }

@@ -3,13 +3,19 @@ package io.wgfabric.javalin.http;
 import io.javalin.Javalin;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
+import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.server.ManagerHttpServer;
 import io.wgfabric.manager.server.PortChecker;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.eclipse.jetty.alpn.server.ALPNServerConnectionFactory;
@@ -68,8 +74,9 @@ public final class RestServer implements AutoCloseable {
 
     private static RestServer start(
             RestService service, SSLContext tls, InetSocketAddress address, ConnectionLimits limits) {
+        RequestHandler handler = request -> isRootPage(request) ? redirectToWebUi() : service.handle(request);
         ConnectionLimitEnforcer guard =
-                new ConnectionLimitEnforcer(new JettyHandler("", service, limits, service::reject), limits, service);
+                new ConnectionLimitEnforcer(new JettyHandler("", handler, limits, service::reject), limits, service);
         service.registerUnauthenticatedGauge(guard::unauthenticatedCount);
         Javalin javalin = Javalin.create(config -> {
             config.startup.showJavalinBanner = false;
@@ -101,6 +108,15 @@ public final class RestServer implements AutoCloseable {
             throw e;
         }
         return restServer;
+    }
+
+    private static boolean isRootPage(RestRequest request) {
+        return "/".equals(request.path()) && Set.of("GET", "HEAD").contains(request.method());
+    }
+
+    /** Redirects here and not in the route table, because an application that embeds a manager owns its root path. */
+    private static CompletionStage<RestResponse> redirectToWebUi() {
+        return CompletableFuture.completedFuture(new RestResponse(302, Map.of("Location", "/ui/"), new byte[0], null));
     }
 
     private static QueuedThreadPool createThreadPool() {

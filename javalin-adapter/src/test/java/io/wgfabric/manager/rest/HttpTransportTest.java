@@ -9,7 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.crypto.TlsContexts;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
 import java.net.http.HttpClient.Version;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
@@ -45,6 +49,22 @@ class HttpTransportTest {
 
         assertEquals(Version.HTTP_1_1, response.version());
         assertStatus(200, response);
+    }
+
+    @Test
+    void rootRedirectsToWebUi() throws Exception {
+        HttpClient browser = HttpClient.newBuilder()
+                .sslContext(TlsContexts.context(manager.trust()))
+                .followRedirects(HttpClient.Redirect.NORMAL)
+                .build();
+        URI root = URI.create("https://127.0.0.1:" + manager.port() + "/");
+
+        HttpResponse<String> page =
+                browser.send(HttpRequest.newBuilder(root).build(), HttpResponse.BodyHandlers.ofString());
+
+        assertEquals(root.resolve("/ui/"), page.uri());
+        assertEquals(200, page.statusCode());
+        assertStatus(404, manager.anonymousClient().send("DELETE", "/"));
     }
 
     @Test
