@@ -81,7 +81,7 @@
   </build>
 
   <profiles>
-    <!-- mvn -Pbench -pl scale-tests -am verify -DskipTests -Dbench=CommitThroughputBenchmark (docs/BENCHMARKS.md has all names) -->
+    <!-- mvn -Pbench -pl scale-tests -am verify -DskipTests -Dbench=CommitThroughputBenchmark (see docs/concepts/performance.md) -->
     <profile>
       <id>bench</id>
       <properties>

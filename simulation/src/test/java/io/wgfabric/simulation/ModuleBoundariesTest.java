@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Enforces the module dependency rules described in docs/ARCHITECTURE.md. */
+/** Enforces the module dependency rules. docs/concepts/architecture.md describes the modules. */
 final class ModuleBoundariesTest {
     private static final Pattern DEPENDENCY = Pattern.compile(
             "(?s)<dependency>\\s*<groupId>(.+?)</groupId>\\s*<artifactId>(.+?)</artifactId>(.*?)</dependency>");

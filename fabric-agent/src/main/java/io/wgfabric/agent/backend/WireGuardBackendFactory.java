@@ -28,7 +28,7 @@ public final class WireGuardBackendFactory {
     /**
      * The executable name of the 2022 wireguard-go build. If installed, this build is preferred on hosts with IPv6 or a
      * secondary address. Newer versions are faster, but send to a wrong IPv6 address after sending to an IPv4 one, and
-     * reply from a different address than the request was sent to (docs/DATAPLANE.md).
+     * reply from a different address than the request was sent to (see the scripts in findings/).
      */
     public static final String WIREGUARD_GO_2022 = "wireguard-go-2022";
 

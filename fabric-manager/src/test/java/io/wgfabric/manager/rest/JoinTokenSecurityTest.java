@@ -37,7 +37,7 @@ import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Checks that a running manager resists token attacks known from other systems. docs/SECURITY.md has the full list. */
+/** Checks that a running manager resists token attacks known from other systems. */
 class JoinTokenSecurityTest extends ManagerTestBase {
     private static final String TYPE = "wgfabric-join+jwt";
 

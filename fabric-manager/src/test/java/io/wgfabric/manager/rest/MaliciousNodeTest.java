@@ -38,7 +38,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Tests that a manager resists attacks by malicious nodes. The attacks are known from other systems (see
- * docs/SECURITY.md).
+ * docs/concepts/security.md).
  */
 class MaliciousNodeTest extends ManagerTestBase {
     private static ObjectNode request(String token) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Tests failover from a direct path to a relay and back. A firewall on one of the two peers blocks the direct path. */
 @Tag("roaming")
 final class DirectPathFailoverTest extends NamespaceTestBase {
-    /** The number of failovers. {@code -Ddirect.rounds=20} produces the table in docs/DATAPLANE.md. */
+    /** The number of failovers. {@code -Ddirect.rounds=20} produces the figure in docs/concepts/performance.md. */
     private static final int ROUNDS = Integer.getInteger("direct.rounds", 4);
 
     private static final Duration PING_INTERVAL = Duration.ofMillis(50);
