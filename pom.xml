@@ -672,7 +672,7 @@
             <version>0.27.0</version>
             <configuration>
               <parameter>
-                <!-- The API for which docs/EMBEDDING.md guarantees compatibility. -->
+                <!-- The API for which docs/reference/java-api.md guarantees compatibility. -->
                 <includes>
                   <include>io.wgfabric.api</include>
                   <include>io.wgfabric.test</include>

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.wire.BuildVersion;
+import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import java.io.IOException;
@@ -16,22 +17,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.SpringBootVersion;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that the code in the documentation compiles and runs. Also checks that the BOM lists all published modules.
+ * Checks that the Java code in the documentation compiles and runs, or is quoted from a source file that other tests run.
+ * Also checks that the BOM lists all published modules. {@code .ci/tutorials} runs the tutorials' shell commands.
  */
 class EmbeddingGuideTest {
     private static final Path ROOT = Path.of("..");
     private static final Duration PROGRAM_TIMEOUT = Duration.ofMinutes(2);
     private static final Pattern ARTIFACT = Pattern.compile("<artifactId>([^<]*)</artifactId>");
-    private static final Pattern CLASS = Pattern.compile("public class (\\w+)");
+    private static final String JOIN_COMMAND = "fabric peer join --token ";
     private static final Pattern MODULE = Pattern.compile("<module>([^<]*)</module>");
 
     /**
@@ -40,66 +44,135 @@ class EmbeddingGuideTest {
      */
     private static final Set<String> UNPUBLISHED_MODULES = Set.of("fabric-bom", "dist", "examples", "scale-tests");
 
-    /** The examples that the guide quotes, in its order. */
-    private static final List<Class<?>> API_EXAMPLES =
-            List.of(TokenExample.class, IpamExample.class, ConfigExample.class);
+    private static final String EMBED_TUTORIAL = "docs/tutorials/embed.md";
+    private static final String TESTCONTAINERS_TUTORIAL = "docs/tutorials/testcontainers.md";
+    private static final String REFERENCE = "docs/reference/java-api.md";
+
+    /** Matches a link to an example's source file, or a Java or output block. */
+    private static final Pattern LINK_OR_BLOCK = Pattern.compile("(?s)/(\\w+)\\.java\\)|```(java|text)\n(.*?)```");
+
+    /** A code block of the reference, and the example that the last link before it points to. */
+    record Excerpt(String example, String text) {}
+
+    private static List<Excerpt> excerpts(String language) throws IOException {
+        List<Excerpt> excerpts = new ArrayList<>();
+        String example = "";
+        for (Matcher match = LINK_OR_BLOCK.matcher(read(REFERENCE)); match.find(); ) {
+            if (match.group(1) != null) {
+                example = match.group(1);
+            } else if (language.equals(match.group(2))) {
+                excerpts.add(new Excerpt(example, match.group(3)));
+            }
+        }
+        return excerpts;
+    }
+
+    static List<Excerpt> javaExcerpts() throws IOException {
+        return excerpts("java");
+    }
+
+    static List<Excerpt> outputs() throws IOException {
+        return excerpts("text");
+    }
+
+    private static String read(String file) throws IOException {
+        return Files.readString(ROOT.resolve(file));
+    }
+
+    private static String onlyBlock(String document, String language) throws IOException {
+        List<String> blocks = codeBlocks(document, language);
+        assertEquals(1, blocks.size(), language + " blocks in " + document);
+        return blocks.get(0);
+    }
 
     private static List<String> codeBlocks(String document, String language) throws IOException {
-        return findAll(Pattern.compile("(?s)```" + language + "\n(.*?)```"), Files.readString(ROOT.resolve(document)));
+        return findAll(Pattern.compile("(?s)```" + language + "\n(.*?)```"), read(document));
     }
 
     private static List<String> findAll(Pattern pattern, String text) {
         return pattern.matcher(text).results().map(match -> match.group(1)).toList();
     }
 
-    /**
-     * Checks the code examples in the embedding guide. The server examples need fixed ports, so they are only compiled
-     * here; {@code .ci/release} runs them.
-     */
+    @ParameterizedTest
+    @MethodSource("javaExcerpts")
+    void referenceQuotesTheLinkedExample(Excerpt excerpt) throws IOException {
+        String source = read("examples/src/main/java/io/wgfabric/examples/" + excerpt.example() + ".java");
+        assertTrue(stripIndentation(source).contains(stripIndentation(excerpt.text())), excerpt.toString());
+    }
+
+    @ParameterizedTest
+    @MethodSource("outputs")
+    void examplePrintsDocumentedOutput(Excerpt output) {
+        assertEquals(output.text(), run("io.wgfabric.examples." + output.example()));
+    }
+
+    /** Runs the tutorial's program, joins a peer with the token that it prints, and lists the nodes over REST. */
     @Test
-    void examplesCompileAndPrintDocumentedOutput(@TempDir Path directory) throws IOException {
-        List<String> arguments = new ArrayList<>(
-                List.of("-d", directory.toString(), "-proc:none", "-cp", System.getProperty("java.class.path")));
-        for (String program : codeBlocks("docs/EMBEDDING.md", "java")) {
-            Path source = directory.resolve(findAll(CLASS, program).get(0) + ".java");
-            arguments.add(Files.writeString(source, program).toString());
+    @Tag("host")
+    void tutorialProgramAdmitsAPeer(@TempDir Path directory) throws IOException {
+        Path source = Files.writeString(directory.resolve("Shop.java"), onlyBlock(EMBED_TUTORIAL, "java"));
+        var cluster = FabricCluster.of(1, 0)
+                .withEngine(FabricCluster.Engine.PROCESS)
+                .withEmbeddedApp(
+                        JOIN_COMMAND,
+                        (self, members) -> ExternalCommandRunner.args(
+                                List.of("env", "-C", directory.toString(), "SECRET=" + "0123456789abcdef".repeat(2)),
+                                java(source.toString(), self.address().toString())));
+        try (FabricCluster shop = cluster.start()) {
+            String output = shop.manager().machine().output();
+            FakeJoiningPeer.join(
+                    directory,
+                    "web-1",
+                    findAll(Pattern.compile(JOIN_COMMAND + "(.*)"), output).get(0));
+
+            String nodes = run(
+                    ClientExample.class.getName(),
+                    directory.resolve("data/operator.json").toString());
+
+            assertTrue(nodes.contains("web-1 [10.120.0.2]"), nodes);
         }
-        assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)));
-        String classPath = directory + ":" + System.getProperty("java.class.path");
-        List<String> outputs = Stream.concat(
-                        API_EXAMPLES.stream().map(Class::getName), Stream.of("shop.Tour", "shop.Yesterday"))
-                .map(name -> run(classPath, name))
-                .toList();
-        assertEquals(codeBlocks("docs/EMBEDDING.md", "text"), outputs);
+    }
+
+    @Test
+    void tutorialProgramCompiles(@TempDir Path directory) throws IOException {
+        Path source = Files.writeString(directory.resolve("Shop.java"), onlyBlock(EMBED_TUTORIAL, "java"));
+        String[] arguments = {"-proc:none", "-cp", System.getProperty("java.class.path"), source.toString()};
+        assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments));
+    }
+
+    @Test
+    void readmeQuotesTheTutorialProgram() throws IOException {
+        String program = stripIndentation(onlyBlock(EMBED_TUTORIAL, "java"));
+        List<String> blocks = codeBlocks("README.md", "java");
+        assertFalse(blocks.isEmpty());
+        blocks.forEach(block -> assertTrue(program.contains(stripIndentation(block)), block));
+        String pom = stripIndentation(onlyBlock(EMBED_TUTORIAL, "xml"));
+        assertTrue(pom.contains(stripIndentation(onlyBlock("README.md", "xml"))));
+    }
+
+    /** The source file runs in the {@code containers} stage. The page omits its package, comment and tag. */
+    @Test
+    void testcontainersTutorialShowsManagerOutageTest() throws IOException {
+        String source = read("scale-tests/src/test/java/io/wgfabric/scale/containers/ManagerOutageTest.java");
+        assertEquals(
+                source.replaceAll("(?m)^(package .*\n|import .*\\.Tag;|@Tag.*|/\\*\\*.*)\n", ""),
+                onlyBlock(TESTCONTAINERS_TUTORIAL, "java"));
+    }
+
+    private static List<String> java(String... arguments) {
+        return ExternalCommandRunner.args(
+                Path.of(System.getProperty("java.home"), "bin", "java"),
+                JavaCommandLineBuilder.FAST_STARTUP,
+                "-cp",
+                System.getProperty("java.class.path"),
+                List.of(arguments));
     }
 
     /** Runs a program in a new JVM and returns its standard output. */
-    private static String run(String classPath, String mainClass) {
-        Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-        var command =
-                ExternalCommandRunner.args(java, JavaCommandLineBuilder.FAST_STARTUP, "-cp", classPath, mainClass);
-        ExternalCommandRunner.Result result = ExternalCommandRunner.run(PROGRAM_TIMEOUT, Map.of(), command);
+    private static String run(String... mainClassAndArguments) {
+        var result = ExternalCommandRunner.run(PROGRAM_TIMEOUT, Map.of(), java(mainClassAndArguments));
         assertTrue(result.ok(), result.err());
         return result.out();
-    }
-
-    @Test
-    void guideQuotesApiExamples() throws IOException {
-        String guide = String.join("", codeBlocks("docs/EMBEDDING.md", "java"));
-        for (Class<?> example : API_EXAMPLES) {
-            String source =
-                    Files.readString(Path.of("src/main/java", example.getName().replace('.', '/') + ".java"));
-            String main = source.substring(source.indexOf("    public static void main"));
-            assertTrue(guide.contains(main), main);
-        }
-    }
-
-    @Test
-    void readmeSnippetsMatchGuide() throws IOException {
-        String guide = stripIndentation(String.join("", codeBlocks("docs/EMBEDDING.md", "java")));
-        List<String> blocks = codeBlocks("README.md", "java");
-        assertFalse(blocks.isEmpty());
-        blocks.forEach(block -> assertTrue(guide.contains(stripIndentation(block)), block));
     }
 
     private static String stripIndentation(String code) {
@@ -108,9 +181,11 @@ class EmbeddingGuideTest {
 
     @Test
     void documentedVersionsMatchBuild() throws IOException {
-        List<String> versions = findAll(
-                Pattern.compile("<version>(.*)</version>"), String.join("", codeBlocks("docs/EMBEDDING.md", "xml")));
-        assertEquals(Set.of(BuildVersion.text(), SpringBootVersion.getVersion()), Set.copyOf(versions));
+        Pattern dependency = Pattern.compile("io.wgfabric</groupId>\\s*<artifactId>.*\\s*<version>(.*)</version>");
+        for (String tutorial : List.of(EMBED_TUTORIAL, TESTCONTAINERS_TUTORIAL)) {
+            assertEquals(List.of(BuildVersion.text()), findAll(dependency, onlyBlock(tutorial, "xml")), tutorial);
+        }
+        assertTrue(read(REFERENCE).contains("the version is `" + BuildVersion.text() + "`"));
     }
 
     @Test
