@@ -542,8 +542,8 @@
           <runOrder>reversealphabetical</runOrder>
           <!-- The tests are too short to benefit from the C2 compiler. -->
           <argLine>@{jacoco.argLine} -Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.net.preferIPv4Stack=true -Dfabric.test.fork=${surefire.forkNumber}</argLine>
-          <!-- Results must not depend on the terminal that Maven runs in. -->
-          <excludedEnvironmentVariables>NO_COLOR</excludedEnvironmentVariables>
+          <!-- Results must not depend on the terminal or environment that Maven runs in. -->
+          <excludedEnvironmentVariables>NO_COLOR,FABRIC_TOKEN</excludedEnvironmentVariables>
           <environmentVariables>
             <TERM>xterm</TERM>
           </environmentVariables>

@@ -214,7 +214,7 @@ final class PeerCommand {
 
     @Command(
             name = "advertise-routes",
-            description = "Offer to route other nodes' traffic through this node. An operator approves"
+            description = "Advertise subnet routes, or offer this node as an exit node or hub. An operator approves"
                     + " the offer with 'fabric node routes' or 'fabric node hub'.",
             footer = {
                 "  fabric peer advertise-routes 192.168.7.0/24",

@@ -69,7 +69,7 @@ final class ServerOptions {
     @Option(
             names = "--stun-port",
             paramLabel = "PORT",
-            description = "UDP port on which to serve STUN, e.g. 3478. Default: disabled.")
+            description = "UDP port on which to serve STUN. Agents query port 3478 only. Default: disabled.")
     private @Nullable Integer stunPort;
 
     @Option(
@@ -86,7 +86,8 @@ final class ServerOptions {
             paramLabel = "MILLIS",
             defaultValue = "${env:FABRIC_ELECTION_TIMEOUT}",
             description = "Raft election timeout in milliseconds; use the same value on all managers"
-                    + " (env FABRIC_ELECTION_TIMEOUT). Default: adapts to the network.")
+                    + " (env FABRIC_ELECTION_TIMEOUT). Not stored, so pass it at every start."
+                    + " Default: adapts to the network.")
     private @Nullable Integer electionTimeout;
 
     /** Returns a factory for the Raft log. Unlike the other options, the election timeout is not persisted. */

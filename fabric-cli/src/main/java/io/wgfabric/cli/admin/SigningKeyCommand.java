@@ -68,7 +68,8 @@ public final class SigningKeyCommand {
 
     @Command(
             name = "rotate",
-            description = "Rotate a signing key. The old key is retired once nothing depends on it.",
+            description = "Rotate a signing key. The old key is retired once nothing depends on it."
+                    + " To rotate a node's WireGuard keys, use 'fabric node rotate'.",
             footer = {"  fabric key rotate token", "  fabric key rotate netmap", "  fabric key rotate ca"})
     static final class RotateCommand extends AbstractApiCommand {
         @Parameters(

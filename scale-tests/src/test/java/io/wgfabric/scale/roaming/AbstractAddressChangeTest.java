@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Verifies that a manager and two peers reconnect after one of their hosts abruptly changes its IP address. */
 abstract class AbstractAddressChangeTest extends NamespaceTestBase {
-    /** The number of address changes. {@code -Daddress.rounds=20} produces the table in docs/NEIGHBOURS.md. */
+    /** The number of address changes. Set {@code -Daddress.rounds=20} for a measurement. */
     private static final int ROUNDS = Integer.getInteger("address.rounds", 3);
 
     private static final String MANAGER_HOSTNAME = "managers.example";

@@ -1,0 +1,137 @@
+package io.wgfabric.scale.docs;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.cli.RootCommand;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.manager.server.InProcessAgentLauncher;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.server.ManagerDependencies;
+import io.wgfabric.manager.server.ManagerServer;
+import io.wgfabric.manager.server.ReplicatedLogFactory;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.core.util.DefaultIndenter;
+import tools.jackson.core.util.DefaultPrettyPrinter;
+import tools.jackson.core.util.Separators;
+
+/** Fails if a generated reference page differs from the code. With {@code -Ddocs.update}, it rewrites the pages. */
+final class GeneratedReferenceTest {
+    private static final Path REFERENCE = RepositoryFiles.ROOT.resolve("docs/reference");
+    private static final String UPDATE_COMMAND = "mvn -pl scale-tests -am package -Dtest=GeneratedReferenceTest"
+            + " -Dsurefire.failIfNoSpecifiedTests=false -Ddocs.update";
+    private static final String HEADER =
+            "<!-- Generated from the code; do not edit. To update, run:\n" + UPDATE_COMMAND + " -->\n";
+
+    @Test
+    void cliPagesAreCurrent() throws IOException {
+        Path directory = REFERENCE.resolve("cli");
+        Map<Path, String> pages = new TreeMap<>();
+        CliReferenceGenerator.pages(RootCommand.commandLine().getCommandSpec())
+                .forEach((name, page) -> pages.put(directory.resolve(name), HEADER + page));
+
+        assertCurrent(pages, RepositoryFiles.list(directory));
+    }
+
+    @Test
+    @Timeout(120)
+    void openApiDocumentAndMetricsPageAreCurrent(@TempDir Path temp) throws IOException {
+        Path data = temp.resolve("manager");
+        ManagerServer manager = startManager(data);
+        try (manager) {
+            ControlPlaneClient client = ManagerApiClientFactory.forDataDirectory(data);
+            String openApi = prettyPrint(get(client, "/openapi.json"));
+            // The request histogram appears once a request has been recorded, which happens after its response.
+            String metrics = Stream.generate(() -> get(client, "/metrics"))
+                    .limit(20)
+                    .filter(text -> text.contains("fabric_http_requests_seconds_count"))
+                    .findFirst()
+                    .orElseThrow();
+
+            assertCurrent(
+                    Map.of(
+                            REFERENCE.resolve("openapi.json"),
+                            openApi,
+                            REFERENCE.resolve("metrics.md"),
+                            HEADER + MetricsReferenceGenerator.page(metrics)),
+                    List.of());
+        }
+    }
+
+    /** Compares files with their expected text. An existing file without an expected text is obsolete. */
+    private static void assertCurrent(Map<Path, String> expected, List<Path> existing) throws IOException {
+        List<Path> stale = Stream.concat(expected.keySet().stream(), existing.stream())
+                .distinct()
+                .filter(file ->
+                        !Files.exists(file) || !RepositoryFiles.read(file).equals(expected.get(file)))
+                .toList();
+        if (!Boolean.getBoolean("docs.update")) {
+            assertTrue(stale.isEmpty(), stale + " are out of date. Regenerate them with: " + UPDATE_COMMAND);
+            return;
+        }
+        for (Path file : stale) {
+            if (expected.containsKey(file)) {
+                Files.writeString(file, expected.get(file));
+            } else {
+                Files.delete(file);
+            }
+        }
+    }
+
+    private static ManagerServer startManager(Path data) throws IOException {
+        InetAddress loopback = InetAddress.getByName("127.0.0.1");
+        String host = loopback.getHostAddress();
+        ServerSettings settings;
+        try (ServerSocket api = new ServerSocket(0, 1, loopback);
+                ServerSocket raft = new ServerSocket(0, 1, loopback)) {
+            int port = api.getLocalPort();
+            settings = new ServerSettings(
+                    "m1", host, port, host, port, raft.getLocalPort(), 51_820, 51_821, 0, "wgf0", false);
+        }
+        ManagerDependencies dependencies = new ManagerDependencies(
+                RestServer.FRONTEND,
+                ReplicatedLogFactory::builtIn,
+                new InProcessAgentLauncher(),
+                InstantSource.system(),
+                progress -> {});
+        return ManagerServer.init(data, settings, List.of(Prefix.parse("10.120.0.0/16")), dependencies);
+    }
+
+    private static String get(ControlPlaneClient client, String path) {
+        try (InputStream body = client.openStream(path)) {
+            return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static String prettyPrint(String json) {
+        DefaultIndenter indenter = new DefaultIndenter("  ", "\n");
+        DefaultPrettyPrinter printer = new DefaultPrettyPrinter(
+                        Separators.createDefaultInstance().withObjectNameValueSpacing(Separators.Spacing.AFTER))
+                .withObjectIndenter(indenter)
+                .withArrayIndenter(indenter);
+        return Json.mapper()
+                        .writer()
+                        .with(printer)
+                        .writeValueAsString(Json.mapper().readTree(json)) + "\n";
+    }
+}
