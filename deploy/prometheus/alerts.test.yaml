@@ -15,7 +15,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Manager m1 is down'
-              runbook: 'docs/RUNBOOK.md#alert-a-manager-is-down'
+              runbook: 'docs/runbook/monitoring.md#manager-down'
       - eval_time: 5m
         alertname: FabricManagerDown
         exp_alerts: []
@@ -33,7 +33,7 @@ tests:
           - exp_labels: {job: fabric, severity: critical}
             exp_annotations:
               summary: 'The cluster has no leader: writes fail, but existing tunnels are unaffected'
-              runbook: 'docs/RUNBOOK.md#alert-no-leader'
+              runbook: 'docs/runbook/monitoring.md#no-leader'
       - eval_time: 5m
         alertname: FabricNoLeader
         exp_alerts: []
@@ -51,7 +51,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
               summary: 'Manager m1 will lose quorum if one more manager fails'
-              runbook: 'docs/RUNBOOK.md#alert-a-manager-is-down'
+              runbook: 'docs/runbook/monitoring.md#manager-down'
       - eval_time: 5m
         alertname: FabricQuorumAtRisk
         exp_alerts: []
@@ -67,7 +67,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Frequent leader elections: 4 in 10 minutes'
-              runbook: 'docs/RUNBOOK.md#alert-no-leader'
+              runbook: 'docs/runbook/monitoring.md#no-leader'
       - eval_time: 16m
         alertname: FabricElections
         exp_alerts: []
@@ -89,7 +89,7 @@ tests:
           - exp_labels: {job: fabric, instance: m2, severity: warning}
             exp_annotations:
               summary: 'Manager m2 is 4900 Raft log entries behind'
-              runbook: 'docs/RUNBOOK.md#alert-a-manager-is-behind'
+              runbook: 'docs/runbook/monitoring.md#replica-behind'
       - eval_time: 5m
         alertname: FabricReplicaBehind
         exp_alerts: []
@@ -109,7 +109,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Slow disk on m1: p90 Raft log write latency is 460ms'
-              runbook: 'docs/RUNBOOK.md#alert-a-disk-is-slow'
+              runbook: 'docs/runbook/monitoring.md#slow-disk'
       - eval_time: 20m
         alertname: FabricSlowDisk
         exp_alerts: []
@@ -125,7 +125,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
               summary: 'Manager m1 cannot write a snapshot: its Raft log will grow until the disk is full'
-              runbook: 'docs/RUNBOOK.md#alert-a-snapshot-cannot-be-written'
+              runbook: 'docs/runbook/monitoring.md#snapshot-failed'
       - eval_time: 50m
         alertname: FabricSnapshotFailed
         exp_alerts: []
@@ -143,7 +143,7 @@ tests:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
               summary: '20% of the nodes are offline'
-              runbook: 'docs/RUNBOOK.md#alert-nodes-are-offline'
+              runbook: 'docs/runbook/monitoring.md#nodes-offline'
       - eval_time: 9m
         alertname: FabricNodesOffline
         exp_alerts: []
@@ -159,7 +159,7 @@ tests:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
               summary: '2 nodes accept traffic that the access policy denies'
-              runbook: 'docs/RUNBOOK.md#alert-nodes-do-not-enforce-the-access-policy'
+              runbook: 'docs/runbook/monitoring.md#access-policy-not-enforced'
       - eval_time: 9m
         alertname: FabricNodesUnfiltered
         exp_alerts: []
@@ -175,7 +175,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
               summary: 'Nodes are rejecting netmaps (reported by m1)'
-              runbook: 'docs/RUNBOOK.md#alert-netmaps-are-rejected-or-out-of-date'
+              runbook: 'docs/runbook/monitoring.md#netmap-rejected-or-out-of-date'
       - eval_time: 14m
         alertname: FabricNetmapRejected
         exp_alerts: []
@@ -191,7 +191,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
               summary: 'Netmap drift: nodes have a configuration that differs from the cluster state'
-              runbook: 'docs/RUNBOOK.md#alert-netmaps-are-rejected-or-out-of-date'
+              runbook: 'docs/runbook/monitoring.md#netmap-rejected-or-out-of-date'
       - eval_time: 14m
         alertname: FabricNetmapDrift
         exp_alerts: []
@@ -207,7 +207,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Manager m1 is dropping replication messages from an unauthorized sender'
-              runbook: 'docs/RUNBOOK.md#alert-requests-or-connections-are-rejected'
+              runbook: 'docs/runbook/monitoring.md#rejected-requests'
       - eval_time: 14m
         alertname: FabricUnauthorizedReplication
         exp_alerts: []
@@ -223,7 +223,7 @@ tests:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
               summary: '100 joins were rejected in 10 minutes'
-              runbook: 'docs/RUNBOOK.md#alert-requests-or-connections-are-rejected'
+              runbook: 'docs/runbook/monitoring.md#rejected-requests'
       - eval_time: 23m
         alertname: FabricJoinsRejected
         exp_alerts: []
@@ -239,7 +239,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Manager m1 is closing slow or excess connections'
-              runbook: 'docs/RUNBOOK.md#alert-requests-or-connections-are-rejected'
+              runbook: 'docs/runbook/monitoring.md#rejected-requests'
       - eval_time: 14m
         alertname: FabricConnectionsDropped
         exp_alerts: []
@@ -259,7 +259,7 @@ tests:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
               summary: 'Slow joins: p99 latency is 7.96s'
-              runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'
+              runbook: 'docs/runbook/monitoring.md#manager-overloaded'
       - eval_time: 20m
         alertname: FabricSlowJoins
         exp_alerts: []
@@ -279,7 +279,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'The JVM heap of m1 is 95% full'
-              runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'
+              runbook: 'docs/runbook/monitoring.md#manager-overloaded'
       - eval_time: 16m
         alertname: FabricMemory
         exp_alerts: []
@@ -295,7 +295,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, reason: internal, severity: warning}
             exp_annotations:
               summary: 'Manager m1 failed a request with an internal error'
-              runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'
+              runbook: 'docs/runbook/monitoring.md#manager-overloaded'
       - eval_time: 14m
         alertname: FabricInternalErrors
         exp_alerts: []
@@ -311,7 +311,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'The clock of m1 is 1m 1s off from the other managers'
-              runbook: 'docs/RUNBOOK.md#alert-a-clock-is-wrong'
+              runbook: 'docs/runbook/monitoring.md#clock-skew'
       - eval_time: 8m
         alertname: FabricClockSkew
         exp_alerts: []
@@ -327,7 +327,7 @@ tests:
           - exp_labels: {job: fabric, severity: critical}
             exp_annotations:
               summary: 'Cluster time is 2d 0h 0m 0s ahead, so nothing expires'
-              runbook: 'docs/RUNBOOK.md#alert-a-clock-is-wrong'
+              runbook: 'docs/runbook/monitoring.md#clock-skew'
       - eval_time: 8m
         alertname: FabricStateTimeSkew
         exp_alerts: []

@@ -1,4 +1,4 @@
-# Alerting rules for the managers. Each alert links to its section of docs/RUNBOOK.md.
+# Alerting rules for the managers. Each alert links to its section of docs/runbook/monitoring.md.
 # Test them with `promtool test rules alerts.test.yaml`.
 groups:
   - name: fabric
@@ -9,7 +9,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Manager {{ $labels.instance }} is down'
-          runbook: 'docs/RUNBOOK.md#alert-a-manager-is-down'
+          runbook: 'docs/runbook/monitoring.md#manager-down'
 
       - alert: FabricNoLeader
         expr: max by (job) (fabric_raft_leader) == 0
@@ -17,7 +17,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The cluster has no leader: writes fail, but existing tunnels are unaffected'
-          runbook: 'docs/RUNBOOK.md#alert-no-leader'
+          runbook: 'docs/runbook/monitoring.md#no-leader'
 
       - alert: FabricQuorumAtRisk
         expr: fabric_raft_voters >= 3 and fabric_raft_voters_connected == floor(fabric_raft_voters / 2) + 1
@@ -25,14 +25,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Manager {{ $labels.instance }} will lose quorum if one more manager fails'
-          runbook: 'docs/RUNBOOK.md#alert-a-manager-is-down'
+          runbook: 'docs/runbook/monitoring.md#manager-down'
 
       - alert: FabricElections
         expr: changes(fabric_raft_term[10m]) > 3
         labels: {severity: warning}
         annotations:
           summary: 'Frequent leader elections: {{ $value }} in 10 minutes'
-          runbook: 'docs/RUNBOOK.md#alert-no-leader'
+          runbook: 'docs/runbook/monitoring.md#no-leader'
 
       - alert: FabricReplicaBehind
         expr: max by (job) (fabric_raft_commit_index) - on (job) group_right fabric_raft_applied_index > 1000
@@ -40,7 +40,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Manager {{ $labels.instance }} is {{ $value }} Raft log entries behind'
-          runbook: 'docs/RUNBOOK.md#alert-a-manager-is-behind'
+          runbook: 'docs/runbook/monitoring.md#replica-behind'
 
       - alert: FabricClockSkew
         expr: abs(fabric_clock_offset_seconds) > 5
@@ -48,7 +48,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off from the other managers'
-          runbook: 'docs/RUNBOOK.md#alert-a-clock-is-wrong'
+          runbook: 'docs/runbook/monitoring.md#clock-skew'
 
       - alert: FabricStateTimeSkew
         expr: max by (job) (fabric_state_time_skew_seconds) > 5
@@ -56,7 +56,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Cluster time is {{ $value | humanizeDuration }} ahead, so nothing expires'
-          runbook: 'docs/RUNBOOK.md#alert-a-clock-is-wrong'
+          runbook: 'docs/runbook/monitoring.md#clock-skew'
 
       - alert: FabricSlowDisk
         expr: >-
@@ -65,14 +65,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Slow disk on {{ $labels.instance }}: p90 Raft log write latency is {{ $value | humanizeDuration }}'
-          runbook: 'docs/RUNBOOK.md#alert-a-disk-is-slow'
+          runbook: 'docs/runbook/monitoring.md#slow-disk'
 
       - alert: FabricSnapshotFailed
         expr: increase(fabric_raft_snapshot_failures_total[30m]) > 0
         labels: {severity: critical}
         annotations:
           summary: 'Manager {{ $labels.instance }} cannot write a snapshot: its Raft log will grow until the disk is full'
-          runbook: 'docs/RUNBOOK.md#alert-a-snapshot-cannot-be-written'
+          runbook: 'docs/runbook/monitoring.md#snapshot-failed'
 
       - alert: FabricNodesOffline
         expr: >-
@@ -82,7 +82,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $value | humanizePercentage }} of the nodes are offline'
-          runbook: 'docs/RUNBOOK.md#alert-nodes-are-offline'
+          runbook: 'docs/runbook/monitoring.md#nodes-offline'
 
       - alert: FabricNodesUnfiltered
         expr: max by (job) (fabric_nodes_unfiltered) > 0
@@ -90,42 +90,42 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $value }} nodes accept traffic that the access policy denies'
-          runbook: 'docs/RUNBOOK.md#alert-nodes-do-not-enforce-the-access-policy'
+          runbook: 'docs/runbook/monitoring.md#access-policy-not-enforced'
 
       - alert: FabricNetmapRejected
         expr: increase(fabric_netmap_rejections_total[10m]) > 0
         labels: {severity: critical}
         annotations:
           summary: 'Nodes are rejecting netmaps (reported by {{ $labels.instance }})'
-          runbook: 'docs/RUNBOOK.md#alert-netmaps-are-rejected-or-out-of-date'
+          runbook: 'docs/runbook/monitoring.md#netmap-rejected-or-out-of-date'
 
       - alert: FabricNetmapDrift
         expr: increase(fabric_netmap_drifts_total[10m]) > 0
         labels: {severity: critical}
         annotations:
           summary: 'Netmap drift: nodes have a configuration that differs from the cluster state'
-          runbook: 'docs/RUNBOOK.md#alert-netmaps-are-rejected-or-out-of-date'
+          runbook: 'docs/runbook/monitoring.md#netmap-rejected-or-out-of-date'
 
       - alert: FabricUnauthorizedReplication
         expr: increase(fabric_replication_rejections_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: 'Manager {{ $labels.instance }} is dropping replication messages from an unauthorized sender'
-          runbook: 'docs/RUNBOOK.md#alert-requests-or-connections-are-rejected'
+          runbook: 'docs/runbook/monitoring.md#rejected-requests'
 
       - alert: FabricJoinsRejected
         expr: sum by (job) (increase(fabric_joins_total{outcome="rejected"}[10m])) > 20
         labels: {severity: warning}
         annotations:
           summary: '{{ $value | humanize }} joins were rejected in 10 minutes'
-          runbook: 'docs/RUNBOOK.md#alert-requests-or-connections-are-rejected'
+          runbook: 'docs/runbook/monitoring.md#rejected-requests'
 
       - alert: FabricConnectionsDropped
         expr: increase(fabric_connections_dropped_total[10m]) > 100
         labels: {severity: warning}
         annotations:
           summary: 'Manager {{ $labels.instance }} is closing slow or excess connections'
-          runbook: 'docs/RUNBOOK.md#alert-requests-or-connections-are-rejected'
+          runbook: 'docs/runbook/monitoring.md#rejected-requests'
 
       - alert: FabricSlowJoins
         expr: histogram_quantile(0.99, sum by (job, le) (rate(fabric_join_seconds_bucket[5m]))) > 5
@@ -133,7 +133,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Slow joins: p99 latency is {{ $value | humanizeDuration }}'
-          runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'
+          runbook: 'docs/runbook/monitoring.md#manager-overloaded'
 
       - alert: FabricMemory
         expr: >-
@@ -143,11 +143,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The JVM heap of {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
-          runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'
+          runbook: 'docs/runbook/monitoring.md#manager-overloaded'
 
       - alert: FabricInternalErrors
         expr: increase(fabric_http_rejections_total{reason="internal"}[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: 'Manager {{ $labels.instance }} failed a request with an internal error'
-          runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'
+          runbook: 'docs/runbook/monitoring.md#manager-overloaded'

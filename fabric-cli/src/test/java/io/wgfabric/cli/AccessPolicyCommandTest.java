@@ -67,6 +67,18 @@ class AccessPolicyCommandTest extends ClusterTestBase {
     }
 
     @Test
+    void acceptsExampleFromPolicyReference() throws IOException {
+        ManagerServer manager = cluster.init("m1");
+        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
+        String example =
+                Files.readString(Path.of("../docs/reference/policy.md")).split("```(yaml)?\n", -1)[1];
+
+        String output = run(0, "policy", "set", writePolicy(example));
+
+        assertTrue(output.contains("3 rules, 2 tests passed"), output);
+    }
+
+    @Test
     void setsTestsExplainsAndRevertsPolicy() throws Exception {
         ManagerServer manager = cluster.init("m1");
         join(manager, "app-1");

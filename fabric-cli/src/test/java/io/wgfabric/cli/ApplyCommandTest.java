@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code fabric apply} against real managers, using the example in docs/APPLY.md and variations of it. */
+/** Tests {@code fabric apply} against real managers, using the example in the runbook and variations of it. */
 class ApplyCommandTest extends ClusterTestBase {
     private static final String NO_CHANGES = "No changes.\n";
 
@@ -42,7 +42,8 @@ class ApplyCommandTest extends ClusterTestBase {
 
     @BeforeEach
     void setUp() throws IOException {
-        example = Files.readString(Path.of("../docs/APPLY.md")).split("```(yaml)?\n", -1)[1];
+        example = Files.readString(Path.of("../docs/runbook/declarative-configuration.md"))
+                .split("```(yaml)?\n", -1)[1];
     }
 
     private ManagerServer bootstrap(String name) throws IOException {

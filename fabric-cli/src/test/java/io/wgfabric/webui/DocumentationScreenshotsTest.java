@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.TunnelStatus;
 import java.awt.image.BufferedImage;
@@ -30,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Captures the screenshots for {@code docs/WEB.md} in the directory set by {@code -Dui.screenshots=DIR}. */
+/** Captures the screenshots for {@code docs/ui} in the directory set by {@code -Dui.screenshots=DIR}. */
 @Timeout(600)
 @Tag("browser")
 class DocumentationScreenshotsTest {
@@ -127,58 +126,16 @@ class DocumentationScreenshotsTest {
                 BrowserTestCluster fabric = startCluster("few", 3)) {
             Page page = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric);
             assertThat(page.locator("main")).containsText("All nodes are healthy");
-            capture(page, "empty");
             for (String name : List.of("berlin-1", "berlin-2", "paris-1")) {
                 fabric.nodes.join(name, fabric.createToken(1));
             }
             assertThat(page.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
             capture(page, "overview-6");
-            BrowserTestActions.navigate(page, "Mesh");
-            page.getByLabel("Show pairs for").selectOption("paris-1");
-            capture(page, "mesh-6-chosen");
-            Page dark = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.DARK, fabric);
-            assertThat(dark.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
-            capture(dark, "dark");
-            Page phone = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.PHONE, fabric);
-            assertThat(phone.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
-            capture(phone, "phone-mesh");
-            BrowserTestActions.navigate(phone, "Nodes");
-            assertThat(phone.locator("tbody tr")).hasCount(6);
-            capture(phone, "phone-nodes");
-
-            fabric.setPolicy("""
-                    {'rules':[{'from':['node:berlin-1'],'to':['node:paris-1'],'ports':['tcp/5432']},
-                      {'from':['role:manager'],'to':['*'],'ports':['tcp/22','tcp/443']}],
-                     'tests':[{'from':'node:berlin-2','to':'node:paris-1','deny':['tcp/5432']}]}""");
-            BrowserTestActions.navigate(page, "Access policy");
-            page.getByLabel("From").fill("berlin-2");
-            page.getByLabel("To", new Page.GetByLabelOptions().setExact(true)).fill("paris-1");
-            page.getByLabel("Port").fill("tcp/5432");
-            BrowserTestActions.button(page, "Check access").click();
-            assertThat(page.locator("main [role=status]").first()).containsText("No: ");
-            capture(page, "access");
-
-            BrowserTestActions.navigate(page, "Tokens");
-            page.getByLabel("Tags (comma-separated)").fill("office");
-            BrowserTestActions.button(page, "Create token").click();
-            assertThat(page.locator(".joinline")).isVisible();
-            capture(page, "token");
-            fabric.submit(new Command.QuarantineNode(fabric.nodeId("berlin-2"), "lost laptop", null));
-            BrowserTestActions.navigate(page, "Nodes");
-            assertThat(BrowserTestActions.row(page, "lost laptop")).containsText("quarantined");
-            capture(page, "quarantined");
-            BrowserTestActions.navigate(page, "Overview");
-            fabric.managers.get(2).close();
-            assertThat(BrowserTestActions.row(page, "m3").first()).containsText("unreachable");
-            assertThat(page.locator(".dot.offline")).hasCount(1);
-            capture(page, "dead-manager");
-            BrowserTestActions.navigate(phone, "Overview");
-            capture(phone, "phone-trouble");
             assertEquals(List.of(), browser.consoleErrors());
         }
     }
 
-    /** Captures screenshots of a 100-node cluster. This is slow, because one thread sends all heartbeats. */
+    /** Captures a screenshot of a 100-node cluster. This is slow, because one thread sends all heartbeats. */
     @Test
     @Tag("screenshots")
     void capturesHundredNodeCluster() throws Exception {
@@ -191,7 +148,6 @@ class DocumentationScreenshotsTest {
             fabric.nodes.stopHeartbeats("berlin-7");
             Page page = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric);
             assertThat(page.locator("main")).containsText("berlin-7 went offline");
-            capture(page, "overview-100");
             BrowserTestActions.navigate(page, "Mesh");
             page.waitForCondition(
                     () -> page.locator(".cell.unknown").count() == 0

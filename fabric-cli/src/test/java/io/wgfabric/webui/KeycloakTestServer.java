@@ -34,7 +34,7 @@ final class KeycloakTestServer implements AutoCloseable {
              "lastName": "Example", "groups": [%3$s], "credentials": [{"type": "password", "value": "%2$s"}]}""";
 
     /**
-     * The JSON template of the Keycloak client for tests. It follows docs/SIGN-IN.md, and adds the password grant so
+     * The JSON template of the Keycloak client for tests. It follows the runbook, and adds the password grant so
      * that tests can obtain tokens directly.
      */
     private static final String CLIENT_TEMPLATE = """

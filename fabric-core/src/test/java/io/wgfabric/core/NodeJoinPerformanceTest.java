@@ -258,7 +258,7 @@ class NodeJoinPerformanceTest {
                 fabric.netmaps().atLeast(current.stateVersion(), current, node).orElseThrow());
     }
 
-    /** Verifies that a policy change re-signs only the affected netmaps. Prints the cost for docs/POLICY.md. */
+    /** Verifies that a policy change re-signs only the affected netmaps. Prints the cost. */
     @Test
     void policyChangeSignsOnlyAffectedNetmaps() {
         NodeId hub = join(List.of(PUBLIC_ADDRESS));

@@ -51,7 +51,7 @@ public final class AccessPolicyCommand {
             description = "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
             footer = "  fabric policy set policy.yaml")
     static final class SetCommand extends AbstractApiCommand {
-        @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/POLICY.md.")
+        @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/reference/policy.md.")
         private Path file = Path.of("");
 
         @Override
@@ -83,7 +83,7 @@ public final class AccessPolicyCommand {
             description = "Run a policy's tests and show its impact without applying it.",
             footer = "  fabric policy test policy.yaml")
     static final class TestCommand extends AbstractApiCommand {
-        @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/POLICY.md.")
+        @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/reference/policy.md.")
         private Path file = Path.of("");
 
         @Override

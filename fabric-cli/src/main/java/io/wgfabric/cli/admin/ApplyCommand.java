@@ -39,7 +39,8 @@ import tools.jackson.databind.JsonNode;
 public final class ApplyCommand extends AbstractApiCommand {
     @Parameters(
             paramLabel = "FILE",
-            description = "Configuration file in YAML or JSON, as written by 'fabric export'. See docs/APPLY.md.")
+            description = "Configuration file in YAML or JSON, as written by 'fabric export'."
+                    + " See docs/runbook/declarative-configuration.md.")
     private Path file = Path.of("");
 
     @Option(names = "--dry-run", description = "Show the planned changes without applying them.")

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renders the WireGuard configuration files of a device (a client that runs no agent). See docs/DEVICES.md for client
+ * Renders the WireGuard configuration files of a device (a client that runs no agent). See the runbook for client
  * restrictions. Immutable.
  */
 public final class WireGuardClientConfigWriter {

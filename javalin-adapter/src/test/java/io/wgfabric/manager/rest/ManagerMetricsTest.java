@@ -24,7 +24,7 @@ import tools.jackson.databind.JsonNode;
 class ManagerMetricsTest {
     static final Path DEPLOY = Path.of("..", "deploy");
     private static final Pattern METRIC_NAME = Pattern.compile("\\b(?:fabric|jvm|process)_[a-z_]+\\b");
-    private static final Pattern RUNBOOK_LINK = Pattern.compile("runbook: 'docs/RUNBOOK\\.md#([a-z-]+)'");
+    private static final Pattern RUNBOOK_LINK = Pattern.compile("runbook: 'docs/runbook/monitoring\\.md#([a-z-]+)'");
 
     /** Scrapes the manager's metrics. First sends a successful and a failed request to create their series. */
     static String scrape(TestManager manager) throws Exception {
@@ -91,7 +91,7 @@ class ManagerMetricsTest {
     void everyAlertHasRunbookSectionAndTest() throws IOException {
         String alerts = Files.readString(DEPLOY.resolve("prometheus/alerts.yaml"));
         String alertTests = Files.readString(DEPLOY.resolve("prometheus/alerts.test.yaml"));
-        Set<String> headings = Files.readAllLines(Path.of("..", "docs", "RUNBOOK.md")).stream()
+        Set<String> headings = Files.readAllLines(Path.of("..", "docs", "runbook", "monitoring.md")).stream()
                 .filter(line -> line.startsWith("#"))
                 .map(ManagerMetricsTest::anchor)
                 .collect(Collectors.toSet());

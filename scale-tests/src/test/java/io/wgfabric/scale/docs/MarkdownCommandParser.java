@@ -26,6 +26,9 @@ import java.util.regex.Pattern;
  *       nodes in order, and waits until every peer reaches the first manager. The peers are optional.
  *   <li>{@code <!-- run: HOST$ command -->} runs a command, which must succeed.
  *   <li>{@code <!-- until: HOST$ command -->} repeats a command until it succeeds.
+ *   <li>{@code <!-- file: NAME -->} saves the fenced block that starts on the next line in the working directory.
+ *   <li>{@code <!-- lan: gw-1 -->} attaches a machine that only this host can reach. The machine has the LAN address
+ *       192.168.7.9 and the public address 203.0.113.10.
  *   <li>{@code <!-- crash: m1 m2 -->} kills all processes of the hosts and deletes their WireGuard interfaces.
  *   <li>{@code <!-- renumber: m1 m2 -->} moves the hosts from 10.77.0.x to 10.78.0.x.
  * </ul>
@@ -34,6 +37,19 @@ final class MarkdownCommandParser {
     private static final Pattern PROMPT = Pattern.compile("( {4,})([a-z][a-z0-9-]*)\\$ (.+)");
     private static final Pattern DIRECTIVE = Pattern.compile("\\s*<!-- ([a-z]+): (.+) -->");
     private static final Pattern CLUSTER = Pattern.compile("managers ([a-z0-9 -]+)(?:; peers ([a-z0-9 -]+))?");
+
+    /** Each command has its own mount namespace, so a process must keep the LAN's network namespace mounted. */
+    private static final String LAN_SCRIPT = """
+            set -e
+            ip netns add lan
+            ip link add lan0 up type veth peer eth0 netns lan
+            ip -n lan link set eth0 up
+            ip -n lan address add 192.168.7.9/24 dev eth0
+            ip -n lan address add 203.0.113.10 dev eth0
+            ip address add 192.168.7.1/24 dev lan0
+            ip route add 203.0.113.10 via 192.168.7.9
+            setsid -f sleep 1h >/dev/null 2>&1
+            """;
 
     private final Path file;
     private final List<String> lines;
@@ -96,7 +112,7 @@ final class MarkdownCommandParser {
             Matcher directive = DIRECTIVE.matcher(line);
             Matcher prompt = PROMPT.matcher(line);
             if (directive.matches()) {
-                steps.addAll(parseDirective(directive.group(1), directive.group(2)));
+                steps.addAll(parseDirective(directive.group(1), directive.group(2), i));
             } else if (prompt.matches()) {
                 List<String> output = readOutput(i + 1, prompt.group(1));
                 steps.add(new Entry(i, prompt.group(1), prompt.group(2), prompt.group(3), output));
@@ -108,15 +124,31 @@ final class MarkdownCommandParser {
     }
 
     /** Returns the steps of a comment. Comments for other tools have none. */
-    private List<? extends Step> parseDirective(String name, String argument) {
+    private List<? extends Step> parseDirective(String name, String argument, int line) {
         return switch (name) {
             case "given" -> clusterSetup(argument);
             case "run" -> List.of(new Setup(Entry.of(argument), false));
             case "until" -> List.of(new Setup(Entry.of(argument), true));
+            case "file" -> List.of(saveBlock(argument, line + 1));
+            case "lan" -> List.of(new Setup(Entry.of(argument + "$ " + LAN_SCRIPT), false));
             case "crash" -> words(argument).stream().map(Crash::new).toList();
             case "renumber" -> words(argument).stream().map(Renumber::new).toList();
             default -> List.of();
         };
+    }
+
+    /** Returns a step that writes the fenced block at the given line to a file, on the previous step's host. */
+    private Setup saveBlock(String name, int fence) {
+        if (steps.isEmpty() || fence == lines.size() || !lines.get(fence).startsWith("```")) {
+            throw new IllegalArgumentException(
+                    file + ": 'file: " + name + "' must follow a step and directly precede a fenced block");
+        }
+        List<String> content = lines.stream()
+                .skip(fence + 1L)
+                .takeWhile(line -> !line.startsWith("```"))
+                .toList();
+        String command = "cat >" + name + " <<'EOF'\n" + String.join("\n", content) + "\nEOF";
+        return new Setup(Entry.of(steps.get(steps.size() - 1).host() + "$ " + command), false);
     }
 
     private List<Setup> clusterSetup(String description) {
