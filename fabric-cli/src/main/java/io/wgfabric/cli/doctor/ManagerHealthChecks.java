@@ -226,7 +226,10 @@ final class ManagerHealthChecks {
                         .collect(Collectors.joining(", "));
                 String message = "the managers have different data at revision "
                         + group.getKey().revision() + "; checksums: " + digests;
-                findings.add(failed(STATE_CHECK, message, "replace the diverged manager (see docs/RUNBOOK.md)"));
+                findings.add(failed(
+                        STATE_CHECK,
+                        message,
+                        "replace the diverged manager (see docs/runbook/backup-and-recovery.md)"));
             }
         }
         StateVersion newest = byStateVersion.lastKey();

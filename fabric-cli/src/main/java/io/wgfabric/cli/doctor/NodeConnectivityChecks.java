@@ -89,19 +89,28 @@ final class NodeConnectivityChecks {
                     "retry in a minute");
         }
         if (pair.path().equals("relayed")) {
+            if (from.pairs().stream().anyMatch(other -> other.name().equals(pair.via()) && !hasSession(other))) {
+                return failed(
+                        "pair",
+                        from.name() + " has no tunnel to " + to.name() + " or to the relay " + pair.via(),
+                        "allow " + from.describePort() + " and the relay's WireGuard port through firewalls");
+            }
             String remedy = "for a direct path, allow " + from.describePort() + " or " + to.describePort()
                     + " through firewalls and NATs";
             String message = "the tunnel from " + from.name() + " to " + to.name() + " is relayed through "
                     + Objects.toString(pair.via(), "a hub");
             return warning("pair", message, remedy);
         }
-        long handshakeAge = Objects.requireNonNullElse(pair.handshakeSeconds(), Long.MAX_VALUE);
-        if (handshakeAge <= MAX_SESSION_SECONDS) {
-            String message = from.name() + " has a direct tunnel to " + to.name() + ", last handshake " + handshakeAge
-                    + " s ago";
+        if (hasSession(pair)) {
+            String message = from.name() + " has a direct tunnel to " + to.name() + ", last handshake "
+                    + pair.handshakeSeconds() + " s ago";
             return ok("pair", message);
         }
         String remedy = "allow " + to.describePort() + " through firewalls, or run 'fabric node hub' to add a relay";
         return failed("pair", from.name() + " has had no recent WireGuard handshake with " + to.name(), remedy);
+    }
+
+    private static boolean hasSession(PairInfo pair) {
+        return Objects.requireNonNullElse(pair.handshakeSeconds(), Long.MAX_VALUE) <= MAX_SESSION_SECONDS;
     }
 }

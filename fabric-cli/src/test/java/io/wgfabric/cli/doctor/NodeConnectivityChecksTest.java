@@ -55,6 +55,26 @@ class NodeConnectivityChecksTest {
     }
 
     @Test
+    void relayedPathFailsWithoutSessionToRelay() {
+        NodeId relayId = new NodeId("n-0000000000003");
+        NodeName relay = new NodeName("m1");
+        PairInfo connected = new PairInfo(relayId, relay, "direct", null, 5L);
+        PairInfo blocked = new PairInfo(relayId, relay, "direct", null, null);
+
+        List<String> lines = diagnose(
+                member("web", "online", pair(DB, "relayed", relay, null), connected),
+                member("db", "online", pair(WEB, "relayed", relay, null), blocked));
+
+        assertEquals(
+                List.of(
+                        "warn the tunnel from web to db is relayed through m1: for a direct path, allow 51820/udp"
+                                + " on web or 51820/udp on db through firewalls and NATs",
+                        "FAILED db has no tunnel to web or to the relay m1: allow 51820/udp on db and the relay's"
+                                + " WireGuard port through firewalls"),
+                lines.subList(2, 4));
+    }
+
+    @Test
     void failsWithoutWireGuardSession() {
         List<String> lines = diagnose(
                 member("web", "online", pair(DB, "direct", null, null)),

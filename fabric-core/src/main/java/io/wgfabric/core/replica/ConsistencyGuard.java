@@ -81,7 +81,8 @@ final class ConsistencyGuard {
     private void suspend(String conflicts) {
         boolean wasServing = inconsistency == null;
         inconsistency = "this replica's state conflicts with that of " + conflicts + ", and no majority confirms"
-                + " either; start the missing managers, or stop the faulty one and replace it (see docs/RUNBOOK.md)";
+                + " either; start the missing managers, or stop the faulty one and replace it"
+                + " (see docs/runbook/backup-and-recovery.md)";
         if (wasServing) {
             LOGGER.log(Level.ERROR, "Not serving: " + inconsistency);
             onSuspended.run();
@@ -90,7 +91,8 @@ final class ConsistencyGuard {
 
     private void halt(String conflicts) {
         String message = "this replica has diverged: its state conflicts with that of a majority (" + conflicts
-                + "); move its data directory aside and join it to the cluster again (see docs/RUNBOOK.md)";
+                + "); move its data directory aside and join it to the cluster again"
+                + " (see docs/runbook/backup-and-recovery.md)";
         diverged = true;
         inconsistency = message;
         onDiverged.accept(new ReplicaDivergedException(message));

@@ -107,17 +107,18 @@ final class DocumentedCommandsTest {
     }
 
     @Test
-    void comparisonPageCommandCountsAreCorrect() throws IOException {
-        List<String> commands = MarkdownCommandParser.read(ROOT.resolve("docs/COMPARISON.md")).entries().stream()
-                .map(MarkdownCommandParser.Entry::command)
-                .toList();
+    void quickStartNeedsThreeCommandsForATunnelAndTwoMoreForHighAvailability() throws IOException {
+        List<String> commands =
+                MarkdownCommandParser.read(ROOT.resolve("docs/tutorials/quick-start.md")).entries().stream()
+                        .map(MarkdownCommandParser.Entry::command)
+                        .toList();
 
         int firstPingIndex = commands.indexOf("ping -c 1 10.120.0.3");
         assertEquals(3, firstPingIndex, "commands needed for the first tunnel");
         assertEquals(
                 5,
                 commands.stream()
-                        .filter(command -> command.matches("fabric (server|peer) .*"))
+                        .filter(command -> command.matches("fabric (server|peer) (init|join).*"))
                         .count(),
                 "commands needed for three managers and two peers");
     }

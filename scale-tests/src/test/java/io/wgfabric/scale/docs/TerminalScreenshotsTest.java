@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Renders the terminal screenshots of docs/TERMINAL.md from real commands. They are written to {@code
+ * Renders docs/terminal/node-list.svg from a real cluster. The image is written to {@code
  * target/screenshots}, or to the directory in {@code -Dterminal.screenshots}.
  */
 @Tag("screenshots")
@@ -34,31 +34,21 @@ final class TerminalScreenshotsTest {
             "m3$ ^C");
 
     @Test
-    void rendersScreenshots() throws IOException {
+    void rendersNodeList() throws IOException {
         try (ShellTranscriptRunner runner =
                 new ShellTranscriptRunner(List.of("m1", "m2", "m3", "web-1", "web-2", "db-1", "laptop"))) {
             for (String line : SETUP_COMMANDS) {
                 assertEquals(0, runner.run(Entry.of(line)).status(), line);
             }
-            // Wait until the managers report m3 as offline before taking the screenshots.
+            // Wait until the managers report m3 as offline before taking the screenshot.
             Entry showOffline = Entry.of("m1$ fabric node show m3", "status: offline", "...");
             assertEquals(0, runner.run(showOffline).status());
-            for (String command : List.of(
-                    "fabric status",
-                    "fabric node list",
-                    "fabric token create --role peer",
-                    "fabric doctor",
-                    "fabric audit --limit 12")) {
-                StepResult result = runner.run(Entry.of("m1$ " + TERMINAL_ENVIRONMENT + command));
-                saveScreenshot(command, String.join("\n", result.lines()));
-            }
+            String command = "fabric node list";
+            StepResult result = runner.run(Entry.of("m1$ " + TERMINAL_ENVIRONMENT + command));
+            assertEquals(0, result.status());
+            Files.writeString(
+                    Files.createDirectories(OUTPUT_DIRECTORY).resolve("node-list.svg"),
+                    TerminalSvgRenderer.render(command, String.join("\n", result.lines())));
         }
-    }
-
-    private static void saveScreenshot(String command, String output) throws IOException {
-        String name = command.split(" --", 2)[0].replace("fabric ", "").replace(' ', '-');
-        Files.writeString(
-                Files.createDirectories(OUTPUT_DIRECTORY).resolve(name + ".svg"),
-                TerminalSvgRenderer.render(command, output));
     }
 }
