@@ -97,7 +97,7 @@ final class GeneratedReferenceTest {
     }
 
     private static ManagerServer startManager(Path data) throws IOException {
-        InetAddress loopback = InetAddress.getByName("127.0.0.1");
+        InetAddress loopback = InetAddress.getLoopbackAddress();
         String host = loopback.getHostAddress();
         ServerSettings settings;
         try (ServerSocket api = new ServerSocket(0, 1, loopback);
