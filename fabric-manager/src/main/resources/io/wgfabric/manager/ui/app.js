@@ -140,7 +140,10 @@ async function refresh(force) {
 }
 
 addEventListener("hashchange", () => {
-  if (session !== null && location.hash !== "#main") {
+  if (location.hash.startsWith("#code=")) {
+    // A sign-in link that is opened in this tab changes only the fragment.
+    location.reload();
+  } else if (session !== null && location.hash !== "#main") {
     route();
     main.focus();
   }

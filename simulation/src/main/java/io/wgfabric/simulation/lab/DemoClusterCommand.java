@@ -1,5 +1,9 @@
 package io.wgfabric.simulation.lab;
 
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -10,10 +14,18 @@ import picocli.CommandLine.Spec;
 /** The {@code fabric lab} command, which runs a demo cluster on this host. */
 @Command(
         name = "lab",
-        description = "Run a demo cluster on this host and test joins, leader"
-                + " failover, key rotation and token revocation. Requires root unless you pass --engine docker.",
+        description = "Run a demo cluster on this Linux host and test joins, leader failover, key rotation and token"
+                + " revocation. Needs no root where user namespaces are allowed.",
+        synopsisSubcommandLabel = "[COMMAND]",
+        subcommands = {
+            LabControlCommand.ExecCommand.class,
+            LabControlCommand.KillCommand.class,
+            LabControlCommand.StartCommand.class,
+            LabControlCommand.LinkCommand.class,
+            LabControlCommand.StopCommand.class
+        },
         footerHeading = "%nExamples:%n",
-        footer = {"  fabric lab", "  fabric lab --managers 3 --peers 5", "  fabric lab --engine docker"})
+        footer = {"  fabric lab", "  fabric lab --keep --peers 10", "  fabric lab --engine docker"})
 public final class DemoClusterCommand implements Callable<Integer> {
 
     enum Engine {
@@ -48,7 +60,8 @@ public final class DemoClusterCommand implements Callable<Integer> {
                     + "container (docker). Default: ${DEFAULT-VALUE}.")
     private Engine engine = Engine.netns;
 
-    @Option(names = "--keep", description = "Keep the cluster running after the checks, until you press Ctrl-C.")
+    @Option(names = "--keep", description = "Keep the cluster running after the checks, until you press Ctrl-C. With the netns engine, also print"
+ + " a sign-in link for the web UI and accept the subcommands.")
     private boolean keep;
 
     /** Returns whether Testcontainers is on the class path. Binary distributions omit it. */
@@ -57,8 +70,14 @@ public final class DemoClusterCommand implements Callable<Integer> {
                 != null;
     }
 
+    /** Returns how the user runs {@code fabric} from the working directory, for use in messages. */
+    static String invocation() {
+        Path launcher = Path.of(System.getProperty(JavaCommandLineBuilder.LAUNCHER_PROPERTY, "fabric"));
+        return launcher.equals(Path.of("fabric").toAbsolutePath()) ? "./fabric" : launcher.toString();
+    }
+
     @Override
-    public Integer call() {
+    public Integer call() throws IOException, InterruptedException {
         if (engine == Engine.docker && !hasTestcontainers()) {
             String message = "--engine docker requires images built from source; run it from a source checkout";
             throw new ParameterException(spec.commandLine(), message);
@@ -66,13 +85,21 @@ public final class DemoClusterCommand implements Callable<Integer> {
         DemoClusterOptions options;
         try {
             options = new DemoClusterOptions(managers, peers, keep);
-
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
         boolean terminal = Boolean.getBoolean("fabric.terminal");
         boolean color = terminal && System.getenv("NO_COLOR") == null && !"dumb".equals(System.getenv("TERM"));
         DemoClusterConsole console = new DemoClusterConsole(System.out, terminal, color);
-        return new DemoClusterRunner(options, engine == Engine.docker, console).run();
+        if (engine == Engine.docker) {
+            return new DemoClusterRunner(options, null, console).run();
+        }
+        Optional<LabSandbox> sandbox = LabSandbox.current();
+        if (sandbox.isEmpty()) {
+            new LabPrerequisites(invocation(), Path.of("/proc/sys")).require(console::println);
+            return LabSandbox.run(options);
+        }
+        sandbox.get().exitWithOuterProcess();
+        return new DemoClusterRunner(options, sandbox.get(), console).run();
     }
 }

@@ -35,15 +35,23 @@ final class DemoClusterReport {
         return details;
     }
 
-    /** Runs one step of the demo. Prints the step's duration and the action's result text. */
+    /** Runs one step of the demo. Prints one line with its duration and result, then each check that failed in it. */
     void runStep(DemoClusterConsole console, String title, Supplier<String> action) {
-        long failuresBefore = failureCount();
+        int checksBefore = checks().size();
         long start = System.nanoTime();
         console.beginStep(title);
         try {
             String detail = action.get();
-            StepStatus status = failureCount() == failuresBefore ? StepStatus.OK : StepStatus.FAILED;
-            console.endStep(status, Durations.since(start), detail);
+            List<Check> failed = checks().stream()
+                    .skip(checksBefore)
+                    .filter(check -> !check.passed())
+                    .toList();
+            if (failed.isEmpty()) {
+                console.endStep(StepStatus.OK, Durations.since(start), detail);
+            } else {
+                console.endStep(StepStatus.FAILED, Durations.since(start), "");
+                failed.forEach(check -> console.println("            " + check.name() + ": " + check.details()));
+            }
         } catch (TestClusterException e) {
             console.endStep(StepStatus.FAILED, Durations.since(start), check(title, false, e.message()));
             throw e;
@@ -56,12 +64,6 @@ final class DemoClusterReport {
 
     synchronized long failureCount() {
         return checks.stream().filter(check -> !check.passed()).count();
-    }
-
-    List<String> formatChecks() {
-        TextTable table = new TextTable("CHECK", "RESULT", "DETAILS");
-        checks().forEach(check -> table.row(check.name(), check.passed() ? "ok" : "FAILED", check.details()));
-        return table.toString().lines().toList();
     }
 
     static List<String> formatNodes(List<NodeRow> nodes) {
@@ -79,17 +81,17 @@ final class DemoClusterReport {
     }
 
     void print(DemoClusterConsole console, List<NodeRow> nodes, Duration elapsed) {
-        for (List<String> table : List.of(formatNodes(nodes), formatChecks())) {
-            console.println("");
-            console.println(console.bold(table.get(0)));
+        if (!nodes.isEmpty()) {
+            List<String> table = formatNodes(nodes);
+            console.println("\n" + console.bold(table.get(0)));
             table.stream().skip(1).forEach(console::println);
         }
         console.println("");
         long failures = failureCount();
         String duration = Durations.format(elapsed);
         String summary = failures == 0
-                ? "All " + checks().size() + " checks passed in " + duration
-                : failures + " of " + checks().size() + " checks FAILED in " + duration;
+                ? "All checks passed in " + duration
+                : failures + (failures == 1 ? " check" : " checks") + " FAILED in " + duration;
         console.println(console.colorResult(failures == 0, summary));
     }
 }

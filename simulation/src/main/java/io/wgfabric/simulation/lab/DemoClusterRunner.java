@@ -1,7 +1,6 @@
 package io.wgfabric.simulation.lab;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.cluster.NodeStartupException;
 import io.wgfabric.simulation.machine.Durations;
@@ -14,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements the {@code fabric lab} demo command. It starts a temporary cluster, runs checks and prints a report. The
@@ -24,15 +24,18 @@ final class DemoClusterRunner {
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
 
     private final DemoClusterOptions options;
+    private final @Nullable LabSandbox sandbox;
     private final boolean useDocker;
     private final DemoClusterConsole console;
     private final DemoClusterReport report = new DemoClusterReport();
     private final List<DemoClusterReport.NodeRow> rows = new ArrayList<>();
     private volatile boolean running;
 
-    DemoClusterRunner(DemoClusterOptions options, boolean useDocker, DemoClusterConsole console) {
+    /** Creates a runner for network namespaces in the given sandbox, or for containers if it is null. */
+    DemoClusterRunner(DemoClusterOptions options, @Nullable LabSandbox sandbox, DemoClusterConsole console) {
         this.options = options;
-        this.useDocker = useDocker;
+        this.sandbox = sandbox;
+        useDocker = sandbox == null;
         this.console = console;
     }
 
@@ -44,17 +47,19 @@ final class DemoClusterRunner {
         if (useDocker && FabricCluster.unavailableReason().isPresent()) {
             report.runStep(console, "Build Docker images", this::buildImages);
         }
+        List<String> jvmOptions = ExternalCommandRunner.args(
+                "-XX:TieredStopAtLevel=1", useDocker ? List.of() : "-Djava.io.tmpdir=" + LabSandbox.DIRECTORY);
         FabricCluster fabric = FabricCluster.of(options.managers(), options.peers() + 1)
                 .withEngine(useDocker ? FabricCluster.Engine.DOCKER : FabricCluster.Engine.NETNS)
-                .withJvmOptions(List.of("-XX:TieredStopAtLevel=1"))
+                .withJvmOptions(jvmOptions)
                 .withLogDirectory(TestFileUtils.TEMP_DIRECTORY)
                 .withProgressListener(this::showProgress)
                 .startEmpty();
         running = true;
         Thread shutdownHook = new Thread(() -> cleanUpOnShutdown(fabric), "lab-interrupted");
         Runtime.getRuntime().addShutdownHook(shutdownHook);
-        runScenarios(fabric);
-        if (options.keep()) {
+        boolean keep = runScenarios(fabric) && options.keep();
+        if (keep) {
             report.print(console, rows, Durations.since(start));
             keepRunning(fabric);
         }
@@ -64,9 +69,12 @@ final class DemoClusterRunner {
                     "Cleanup leaves nothing behind", fabric.leakedResources().isEmpty(), cleanupSummary(fabric));
         });
         running = false;
-        report.print(console, rows, Durations.since(start));
+        if (!keep) {
+            report.print(console, rows, Durations.since(start));
+        }
         if (report.failureCount() > 0) {
-            console.println("Node logs are saved in " + fabric.logDirectory());
+            Path logs = sandbox == null ? fabric.logDirectory() : sandbox.export(fabric.logDirectory());
+            console.println("Node logs are saved in " + logs);
             return 1;
         }
         TestFileUtils.deleteRecursively(fabric.logDirectory());
@@ -93,7 +101,8 @@ final class DemoClusterRunner {
         return "images built";
     }
 
-    private void runScenarios(FabricCluster fabric) {
+    /** Returns whether every step ran to its end, even if a check failed. */
+    private boolean runScenarios(FabricCluster fabric) {
         DemoClusterScenarios scenarios = new DemoClusterScenarios(fabric, console, report);
         try {
             scenarios.bootstrapAndJoin(options.managers(), options.peers());
@@ -104,33 +113,29 @@ final class DemoClusterRunner {
                 report.runStep(console, "8. Scan for leaked private keys", () -> leakCheck.check(fabric.nodes()));
             }
             rows.addAll(scenarios.nodeRows());
+            return true;
         } catch (TestClusterException e) {
             if (report.failureCount() == 0) {
-                report.check("All scenarios complete", false, e.message());
+                console.println("  FAILED " + report.check("All scenarios complete", false, e.message()));
             }
             if (e instanceof NodeStartupException failure) {
                 failure.node()
                         .tailOutput(LOG_TAIL_LINES)
                         .forEach(line -> console.println("         " + failure.node() + " | " + line));
             }
+            return false;
         }
     }
 
-    /** Keeps the demo cluster running for the user to explore until this process is terminated. */
+    /** Keeps the demo cluster running for the user to explore. */
     private void keepRunning(FabricCluster fabric) {
-        console.println("\nThe demo cluster is still running (PID "
-                + ProcessHandle.current().pid()
-                + "). Press Ctrl-C to remove it. Try these commands in another terminal:");
-        FabricNode manager = fabric.manager();
-        if (useDocker) {
-            console.println("  docker exec -u fabric " + fabric.id() + "-" + manager + " fabric status");
-            console.println("  docker exec " + fabric.id() + "-p1 wg show");
-        } else {
-            String nsenter = "  nsenter -t " + manager.machine().pid() + " -n -m ";
-            console.println(nsenter + System.getProperty(JavaCommandLineBuilder.LAUNCHER_PROPERTY, "fabric")
-                    + " status --data " + manager.host().dataDirectory());
-            console.println(nsenter + "wg show");
+        if (sandbox != null) {
+            new LabControlServer(fabric, sandbox.uiPort()).serve(console);
+            return;
         }
+        console.println("\nThe lab is running. Press Ctrl-C to remove it. In another terminal, try:");
+        console.println("  docker exec -u fabric " + fabric.id() + "-" + fabric.manager() + " fabric status");
+        console.println("  docker exec " + fabric.id() + "-p1 wg show");
         new Semaphore(0).acquireUninterruptibly();
     }
 
@@ -147,7 +152,7 @@ final class DemoClusterRunner {
 
     private static String cleanupSummary(FabricCluster fabric) {
         return fabric.leakedResources().isEmpty()
-                ? "removed all resources of " + fabric.id()
+                ? "removed all nodes and their files"
                 : "failed to remove " + fabric.leakedResources();
     }
 }

@@ -92,7 +92,7 @@ public final class DemoClusterScenarios {
         step("2. Create join tokens", () -> {
             tokens.put(NodeRole.MGMT, fabric.createToken(NodeRole.MGMT, managers));
             tokens.put(NodeRole.PEER, fabric.createToken(NodeRole.PEER, peers));
-            return "created a manager token and a token for " + peers + " peers";
+            return "one for managers, one for " + peers + " peers";
         });
         if (managers > 1) {
             step(
@@ -110,11 +110,12 @@ public final class DemoClusterScenarios {
             List<Integer> useCounts =
                     List.of(useCount(tokenList, token(NodeRole.MGMT)), useCount(tokenList, token(NodeRole.PEER)));
             boolean passed = useCounts.equals(List.of(managers - 1, peers)) && listsAllNodes(fabric.manager());
-            return report.check(
+            report.check(
                     "Each join consumes one token use",
                     passed,
                     "the join tokens admitted " + useCounts.get(0) + " of " + (managers - 1) + " managers and "
                             + useCounts.get(1) + " of " + peers + " peers");
+            return "p" + (peers + 1) + ": token used up, p" + (peers + 2) + ": wrong role";
         });
         checkFullMesh("Full mesh after the joins");
         step("   Check WireGuard handshakes", this::checkHandshakes);
@@ -130,7 +131,7 @@ public final class DemoClusterScenarios {
     private String recordJoinTimes(List<FabricNode> peers) {
         peers.forEach(peer -> joinTimes.put(peer, peer.joinTimings().firstPing()));
         List<Duration> times = peers.stream().map(joinTimes::get).toList();
-        return "time to first ping: median " + Durations.format(Durations.median(times)) + ", max "
+        return "first ping: median " + Durations.format(Durations.median(times)) + ", max "
                 + Durations.format(Durations.max(times));
     }
 
@@ -157,9 +158,10 @@ public final class DemoClusterScenarios {
                 "   Measure packet loss during failover",
                 () -> report.check(
                         "No packet loss during leader failover", pingStats.lost() == 0, pingStats.toString()));
-        step(
-                "   Restart the killed manager",
-                () -> leader + " was ready after " + Durations.format(Durations.measure(leader::restart)));
+        step("   Restart the killed manager", () -> {
+            leader.restart();
+            return leader + " is ready";
+        });
         if (!keepsQuorum) {
             joinAfterFailover();
         }
@@ -172,8 +174,8 @@ public final class DemoClusterScenarios {
 
     private void joinAfterFailover() {
         checkedStep("   Create another join token", "Cluster accepts writes after failover", () -> {
-            Duration elapsed = Durations.measure(() -> tokens.put(NodeRole.PEER, fabric.createToken(NodeRole.PEER, 2)));
-            return Durations.format(elapsed) + " via " + fabric.manager();
+            tokens.put(NodeRole.PEER, fabric.createToken(NodeRole.PEER, 2));
+            return "the cluster accepts writes";
         });
         checkedStep(
                 "   Join another peer",
@@ -217,14 +219,14 @@ public final class DemoClusterScenarios {
         JoinToken token = token(NodeRole.PEER);
         step("7. Run CLI commands on a follower", () -> checkFollowerOperations(token));
         step("   Reject a revoked token", () -> {
-            String output = expectJoinRejected("a revoked token", token, "was revoked");
+            expectJoinRejected("a revoked token", token, "was revoked");
             int uses = useCount(fabric.runCliJson("token", "list"), token);
             boolean unchanged = uses == 1 && listsAllNodes(fabric.manager());
             report.check(
                     "A rejected join does not change the cluster state",
                     unchanged,
                     "expected the token's use count and the node list to be unchanged");
-            return output;
+            return "the join was refused and changed nothing";
         });
         checkFullMesh("Full mesh after all scenarios");
     }
@@ -254,11 +256,11 @@ public final class DemoClusterScenarios {
      * Checks that a join is rejected cleanly. Expects one line of output, exit status 1 and nothing left on the
      * machine.
      */
-    private String expectJoinRejected(String description, JoinToken token, String reason) {
+    private void expectJoinRejected(String description, JoinToken token, String reason) {
         String name = "A join with " + description + " must be rejected";
         try {
             FabricNode joined = fabric.addPeer(token, List.of());
-            return report.check(name, false, "Expected the join to be rejected, but " + joined + " joined the cluster");
+            report.check(name, false, "Expected the join to be rejected, but " + joined + " joined the cluster");
         } catch (NodeStartupException e) {
             TestHost machine = e.node().machine();
             String output = String.join(" / ", e.node().tailOutput(2));
@@ -268,7 +270,7 @@ public final class DemoClusterScenarios {
                 report.check("A failed join leaves no network interface or data directory behind", clean, details);
             }
             boolean passed = machine.awaitExit() == 1 && e.node().tailOutput(2).size() == 1 && output.contains(reason);
-            return report.check(name, passed, output);
+            report.check(name, passed, output);
         }
     }
 
@@ -313,7 +315,8 @@ public final class DemoClusterScenarios {
             String details =
                     "checked the interface addresses of " + mesh.nodes().size() + " nodes";
             report.check("IPv4 and IPv6 addresses are unique", mesh.hasUniqueAddresses(), details);
-            return report.check(checkName, mesh.isComplete(), mesh.toString());
+            report.check(checkName, mesh.isComplete(), mesh.toString());
+            return mesh.nodes().size() + " nodes, over IPv4 and IPv6";
         });
     }
 
@@ -328,8 +331,7 @@ public final class DemoClusterScenarios {
                 .min()
                 .orElse(0);
         boolean passed = minRecent >= ages.size() - 1;
-        String details = "every node had a handshake with " + minRecent + " others in the last "
-                + MAX_HANDSHAKE_AGE_SECONDS + " s";
+        String details = "every node has " + minRecent + " recent handshakes";
         return report.check("All WireGuard handshakes are recent", passed, details);
     }
 

@@ -69,7 +69,7 @@ final class PrivateKeyLeakCheck {
         }
         // As a positive control, the scanner must find each key on its own node.
         boolean scannerWorks = ownKeysFound == nodes.size();
-        String details = "searched " + nodes.size() + " nodes and " + processes + " processes for private keys";
+        String details = "searched " + nodes.size() + " nodes and " + processes + " processes";
         String unreliable = "The leak scan is unreliable: it should see every node's key on that node, but saw "
                 + ownKeysFound + " of " + nodes.size();
         String result = !leaks.isEmpty() ? leaks.toString() : scannerWorks ? details : unreliable;

@@ -55,7 +55,8 @@ public final class ExternalCommandRunner {
                 .anyMatch(directory -> Files.isExecutable(Path.of(directory).resolve(program)));
     }
 
-    private static String searchPath() {
+    /** Returns the {@code PATH} for external programs, which includes the system directories. */
+    public static String searchPath() {
         String path = System.getenv("PATH");
         return path == null ? SYSTEM_PATH : path + ":" + SYSTEM_PATH;
     }

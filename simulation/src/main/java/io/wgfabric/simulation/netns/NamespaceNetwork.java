@@ -34,9 +34,13 @@ import java.util.function.Consumer;
  */
 public final class NamespaceNetwork extends TestNetwork {
     private static final Prefix SUBNET = Prefix.parse("10.77.0.0/16");
-    private static final Map<String, String> PACKAGES =
+
+    /** The programs that this class runs, each with its Debian package. */
+    public static final Map<String, String> PACKAGES =
             Map.of("ip", "iproute2", "fping", "fping", "mount", "mount", "setsid", "util-linux");
-    private static final String USERSPACE_VARIABLE = "WG_QUICK_USERSPACE_IMPLEMENTATION";
+
+    /** The environment variable that names a replacement for {@code wireguard-go}. */
+    public static final String USERSPACE_VARIABLE = "WG_QUICK_USERSPACE_IMPLEMENTATION";
 
     /** The maximum number of hosts on a bridge. A larger full mesh overflows the kernel's shared neighbor table. */
     private static final int MAX_BRIDGE_HOSTS = 30;
@@ -194,6 +198,30 @@ public final class NamespaceNetwork extends TestNetwork {
         host.sh("ip link set lo up; ip link set eth0 up");
         addAddress(host, address);
         return host;
+    }
+
+    /**
+     * Connects the network namespace of this process to the test network, as 10.77.0.1. Call it only in a private
+     * namespace, because it adds an interface and routes.
+     */
+    public void connectCurrentNamespace() {
+        String script = """
+                ip link add eth0 up type veth peer name local netns $0
+                ip -n $0 link set local up
+                """ + (topology == Topology.BRIDGE ? """
+                ip -n $0 link set local master bridge
+                ip addr add $1/16 dev eth0
+                """ : """
+                ip -n $0 addr add $2 dev local
+                ip -n $0 route add $1 dev local
+                ip addr add $1 dev eth0
+                ip route add default via $2 dev eth0 onlink
+                """);
+        ExternalCommandRunner.runChecked(
+                "sh", "-ec", script, backbone.namespace(), SUBNET.at(1).toString(), backbone.address().toString());
+        Await.until(
+                "the link to the test network to come up",
+                () -> backbone.sh("ip link show local").contains("state UP"));
     }
 
     /** Removes a host's default route. The host can then reply only to its router. */

@@ -55,11 +55,15 @@ public final class NamespaceTestHost extends LocalTestHost {
     /** Wraps a command to run in this host's network namespace. A new session shields the command from Ctrl-C. */
     @Override
     protected List<String> wrapCommand(List<String> command) {
+        return foregroundCommand(ExternalCommandRunner.args("setsid", command));
+    }
+
+    /** Wraps a command to run on this host with the caller's terminal. */
+    public List<String> foregroundCommand(List<String> command) {
         if (overlayPid != 0) {
-            return ExternalCommandRunner.args(
-                    "nsenter", "-t", overlayPid, "-m", "-n", "setsid", super.wrapCommand(command));
+            return ExternalCommandRunner.args("nsenter", "-t", overlayPid, "-m", "-n", super.wrapCommand(command));
         }
-        String script = "mount --bind \"$0\" /run && exec setsid \"$@\"";
+        String script = "mount --bind \"$0\" /run && exec \"$@\"";
         return ExternalCommandRunner.args(
                 "ip", "netns", "exec", namespace, "sh", "-c", script, runDirectory, super.wrapCommand(command));
     }

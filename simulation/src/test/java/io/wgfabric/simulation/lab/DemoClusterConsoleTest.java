@@ -10,6 +10,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class DemoClusterConsoleTest {
@@ -66,6 +67,11 @@ final class DemoClusterConsoleTest {
         report.runStep(console, "2 next", () -> "fine");
         assertTrue(output().contains("FAILED 1 rotation"), output());
         assertTrue(output().contains("ok     2 next"), output());
+        report.print(console, List.of(), Duration.ZERO);
+        assertEquals(
+                List.of("no packet loss: 3 lost"),
+                output().lines().filter(line -> line.contains("3 lost")).map(String::strip).toList());
+        assertTrue(output().contains("1 check FAILED"), output());
     }
 
     @Test

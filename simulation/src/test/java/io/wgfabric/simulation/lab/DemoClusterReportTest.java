@@ -13,20 +13,6 @@ import org.junit.jupiter.api.Test;
 final class DemoClusterReportTest {
 
     @Test
-    void countsAndFormatsFailedChecks() {
-        DemoClusterReport report = new DemoClusterReport();
-        report.check("all pairs", true, "72 of 72");
-        report.check("key rotation", false, "3 packets lost");
-        assertEquals(1, report.failureCount());
-        assertEquals(
-                List.of(
-                        "CHECK          RESULT   DETAILS",
-                        "all pairs      ok       72 of 72",
-                        "key rotation   FAILED   3 packets lost"),
-                report.formatChecks());
-    }
-
-    @Test
     void formatsAndSummarizesDurations() {
         assertEquals("1.05 s", Durations.format(Duration.ofMillis(1050)));
         assertEquals("0.00 s", Durations.format(Duration.ZERO));
