@@ -33,7 +33,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(value = 12, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class KeptLabTest {
     private static final Path ROOT = Path.of("..");
-    private static final Path SCREENSHOT = Path.of(System.getProperty("ui.screenshots", "target/screenshots"), "lab.png");
+    private static final Path SCREENSHOT =
+            Path.of(System.getProperty("ui.screenshots", "target/screenshots"), "lab.png");
     private static final String UNPRIVILEGED = ".ci/unprivileged ";
     private static final String LINK = "(https://127\\.0\\.0\\.1:\\d+/ui/#code=\\S+)";
 
@@ -64,7 +65,8 @@ final class KeptLabTest {
             page.screenshot(new Page.ScreenshotOptions().setPath(SCREENSHOT));
 
             assertTrue(run(0, "./fabric lab exec p1 -- wg show").contains("latest handshake"));
-            assertTrue(run(0, "./fabric lab exec " + uiManager + " -- fabric status").contains(leader));
+            assertTrue(run(0, "./fabric lab exec " + uiManager + " -- fabric status")
+                    .contains(leader));
             run(0, "./fabric lab exec p1 -- ping -c 1 " + find("(?m)^p2 +peer +(\\S+)", lab.output()));
             run(7, "./fabric lab exec p2 -- sh -c 'exit 7'");
             assertTrue(run(1, "./fabric lab kill m9").contains("no node 'm9'"));
@@ -82,7 +84,8 @@ final class KeptLabTest {
 
         run(0, "./fabric lab stop");
         assertEquals(0, lab.process().waitFor());
-        assertEquals(List.of(), labProcesses.stream().filter(ProcessHandle::isAlive).toList());
+        assertEquals(
+                List.of(), labProcesses.stream().filter(ProcessHandle::isAlive).toList());
         assertTrue(run(1, "./fabric lab link").contains("no running lab"));
         List<String> documented = Files.readAllLines(ROOT.resolve("docs/tutorials/lab.md")).stream()
                 .filter(line -> line.startsWith("./fabric "))
@@ -98,7 +101,8 @@ final class KeptLabTest {
         // A process that a script started in the background inherits an ignored SIGINT.
         Lab lab = startLab("env --default-signal=INT " + user + " ./fabric lab --keep --managers 1 --peers 2");
         List<ProcessHandle> labProcesses = lab.process().descendants().toList();
-        String data = runScript(0, user + " ./fabric lab exec p1 -- printenv FABRIC_DATA").strip();
+        String data = runScript(0, user + " ./fabric lab exec p1 -- printenv FABRIC_DATA")
+                .strip();
         runScript(0, user + " ./fabric lab exec p1 -- test -d " + data);
 
         runScript(0, "kill -" + signal + " " + lab.process().pid());

@@ -25,9 +25,16 @@ final class ReferencePagesTest {
     private static final List<String> SCRIPTS =
             List.of("fabric", "dist/src/bin/fabric", "deploy/start", "deploy/images/fabric");
 
-    /** The variables and properties that the operating system or the launcher sets, rather than a user. */
-    private static final Set<String> INTERNAL =
-            Set.of("PATH", "FABRIC_LAUNCHER", "fabric.launcher", "fabric.terminal", "fabric.terminal.in");
+    /** The variables and properties that the operating system, the launcher or the lab sets, rather than a user. */
+    private static final Set<String> INTERNAL = Set.of(
+            "PATH",
+            "SUDO_USER",
+            "FABRIC_LAUNCHER",
+            "FABRIC_LAB_HOST_TMPDIR",
+            "FABRIC_LAB_UI_PORT",
+            "fabric.launcher",
+            "fabric.terminal",
+            "fabric.terminal.in");
 
     private final String configuration = RepositoryFiles.read(ROOT.resolve("docs/reference/configuration.md"));
     private final String limits = RepositoryFiles.read(ROOT.resolve("docs/reference/limits.md"));

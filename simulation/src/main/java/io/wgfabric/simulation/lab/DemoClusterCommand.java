@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
         name = "lab",
         description = "Run a demo cluster on this Linux host and test joins, leader failover, key rotation and token"
                 + " revocation. Needs no root where user namespaces are allowed.",
-        synopsisSubcommandLabel = "[COMMAND]",
+        synopsisSubcommandLabel = "[SUBCOMMAND]",
         subcommands = {
             LabControlCommand.ExecCommand.class,
             LabControlCommand.KillCommand.class,
@@ -60,8 +60,11 @@ public final class DemoClusterCommand implements Callable<Integer> {
                     + "container (docker). Default: ${DEFAULT-VALUE}.")
     private Engine engine = Engine.netns;
 
-    @Option(names = "--keep", description = "Keep the cluster running after the checks, until you press Ctrl-C. With the netns engine, also print"
- + " a sign-in link for the web UI and accept the subcommands.")
+    @Option(
+            names = "--keep",
+            description =
+                    "Keep the cluster running after the checks, until you press Ctrl-C. With the netns engine, also print"
+                            + " a sign-in link for the web UI and accept the subcommands.")
     private boolean keep;
 
     /** Returns whether Testcontainers is on the class path. Binary distributions omit it. */

@@ -132,8 +132,8 @@ final class LabControlServer {
         return fabric.nodes().stream()
                 .filter(node -> node.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new TestClusterException(
-                        "the lab has no node '" + name + "'; use one of " + fabric.nodes()));
+                .orElseThrow(() ->
+                        new TestClusterException("the lab has no node '" + name + "'; use one of " + fabric.nodes()));
     }
 
     /** Returns the prefix of a command line that runs on the node, with {@code fabric} on its search path. */

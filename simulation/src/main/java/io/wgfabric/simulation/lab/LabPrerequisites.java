@@ -119,8 +119,8 @@ final class LabPrerequisites {
     Optional<String> diagnoseTun(boolean exists, boolean accessible) {
         String cause = "the kernel has no WireGuard, and wireguard-go ";
         if (!exists) {
-            return Optional.of(cause + "needs " + TUN
-                    + "; run 'sudo modprobe tun', or start your container with --device " + TUN);
+            return Optional.of(
+                    cause + "needs " + TUN + "; run 'sudo modprobe tun', or start your container with --device " + TUN);
         }
         return accessible
                 ? Optional.empty()

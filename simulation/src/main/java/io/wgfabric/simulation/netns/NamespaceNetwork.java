@@ -218,7 +218,12 @@ public final class NamespaceNetwork extends TestNetwork {
                 ip route add default via $2 dev eth0 onlink
                 """);
         ExternalCommandRunner.runChecked(
-                "sh", "-ec", script, backbone.namespace(), SUBNET.at(1).toString(), backbone.address().toString());
+                "sh",
+                "-ec",
+                script,
+                backbone.namespace(),
+                SUBNET.at(1).toString(),
+                backbone.address().toString());
         Await.until(
                 "the link to the test network to come up",
                 () -> backbone.sh("ip link show local").contains("state UP"));

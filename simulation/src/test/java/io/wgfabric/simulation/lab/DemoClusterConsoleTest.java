@@ -70,7 +70,10 @@ final class DemoClusterConsoleTest {
         report.print(console, List.of(), Duration.ZERO);
         assertEquals(
                 List.of("no packet loss: 3 lost"),
-                output().lines().filter(line -> line.contains("3 lost")).map(String::strip).toList());
+                output().lines()
+                        .filter(line -> line.contains("3 lost"))
+                        .map(String::strip)
+                        .toList());
         assertTrue(output().contains("1 check FAILED"), output());
     }
 
