@@ -36,6 +36,7 @@ final class KeptLabTest {
     private static final Path SCREENSHOT =
             Path.of(System.getProperty("ui.screenshots", "target/screenshots"), "lab.png");
     private static final String UNPRIVILEGED = ".ci/unprivileged ";
+    private static final String MANAGER_DOWN = " is a manager that is not participating in Raft";
     private static final String LINK = "(https://127\\.0\\.0\\.1:\\d+/ui/#code=\\S+)";
 
     private final List<Process> processes = new ArrayList<>();
@@ -72,14 +73,14 @@ final class KeptLabTest {
             assertTrue(run(1, "./fabric lab kill m9").contains("no node 'm9'"));
 
             run(0, "./fabric lab kill " + leader);
-            assertThat(page.getByText("went offline")).isVisible();
+            assertThat(page.getByText(leader + MANAGER_DOWN)).isVisible();
             run(0, "./fabric lab start " + leader);
             assertThat(page.getByText("All nodes are healthy")).isVisible();
 
             assertTrue(run(0, "./fabric lab kill " + uiManager).contains("lab link"));
             assertThat(heading(page, "Sign in")).isVisible();
             page.navigate(find(LINK, run(0, "./fabric lab link")));
-            assertThat(page.getByText("went offline")).isVisible();
+            assertThat(page.getByText(uiManager + MANAGER_DOWN)).isVisible();
         }
 
         run(0, "./fabric lab stop");
