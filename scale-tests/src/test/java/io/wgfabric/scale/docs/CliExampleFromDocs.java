@@ -26,7 +26,7 @@ record CliExampleFromDocs(String location, List<String> arguments, boolean compl
     private static final Pattern COMMAND_END = Pattern.compile("  | #|[|;&()<>`…]|,(?= )|:(?= |$)|\\.$");
 
     private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|'([^']*)'|[^\\s\"']+");
-    private static final Set<String> ARGUMENT_EXPANSIONS = Set.of("$@", "$FABRIC_OPTIONS");
+    private static final Set<String> ARGUMENT_EXPANSIONS = Set.of("$@", "$FABRIC_OPTIONS", "[OPTIONS]");
 
     CliExampleFromDocs {
         arguments = List.copyOf(arguments);

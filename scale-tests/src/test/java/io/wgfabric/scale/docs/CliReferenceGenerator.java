@@ -103,6 +103,9 @@ final class CliReferenceGenerator {
         options.stream()
                 .filter(CliReferenceGenerator::isRequired)
                 .forEach(option -> words.add(option.longestName() + " " + option.paramLabel()));
+        if (!options.stream().allMatch(CliReferenceGenerator::isRequired)) {
+            words.add("[OPTIONS]");
+        }
         for (PositionalParamSpec parameter : command.positionalParameters()) {
             if (!parameter.hidden()) {
                 String label = parameter.paramLabel() + (parameter.arity().max() > 1 ? "..." : "");
@@ -111,9 +114,6 @@ final class CliReferenceGenerator {
         }
         if (!subcommands(command).isEmpty()) {
             words.add(command.userObject() instanceof Callable ? "[COMMAND]" : "COMMAND");
-        }
-        if (!options.stream().allMatch(CliReferenceGenerator::isRequired)) {
-            words.add("[OPTIONS]");
         }
         return String.join(" ", words);
     }
