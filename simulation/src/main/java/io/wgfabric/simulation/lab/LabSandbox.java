@@ -8,6 +8,7 @@ import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFileUtils;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -84,7 +85,9 @@ record LabSandbox(Path hostTempDirectory, int uiPort) {
     static int run(DemoClusterOptions options) throws IOException, InterruptedException {
         try (ServerSocketChannel ui = ServerSocketChannel.open()) {
             int port = options.keep()
-                    ? ui.bind(new InetSocketAddress("127.0.0.1", 0)).socket().getLocalPort()
+                    ? ui.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                            .socket()
+                            .getLocalPort()
                     : 0;
             Process sandbox = start(options, port);
             if (options.keep()) {
