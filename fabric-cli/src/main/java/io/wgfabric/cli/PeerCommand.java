@@ -334,7 +334,7 @@ final class PeerCommand {
 
     @Command(
             name = "hosts-file",
-            description = "Enable or disable entries for node names in this host's /etc/hosts.",
+            description = "Enable or disable node names in this host's /etc/hosts and system resolver.",
             footer = "  fabric peer hosts-file off")
     static final class HostsFileCommand implements Callable<Integer> {
         @Mixin
@@ -342,7 +342,7 @@ final class PeerCommand {
 
         @Parameters(
                 paramLabel = "on|off",
-                description = "Whether the agent maintains node names in /etc/hosts: 'on' or 'off'. Initially on.")
+                description = "Whether the agent configures name resolution: 'on' or 'off'. Initially on.")
         private String setting = "";
 
         @Override
@@ -354,7 +354,7 @@ final class PeerCommand {
             nodeOptions.println(
                     setting.equals("on")
                             ? "The agent will maintain node names in /etc/hosts."
-                            : "The agent will remove node names from /etc/hosts.");
+                            : "The agent will remove node names from /etc/hosts and the system resolver.");
             return 0;
         }
     }
