@@ -35,8 +35,8 @@ final class RunbookTest {
 
     static List<Path> pages() throws IOException {
         List<Path> pages = new ArrayList<>();
-        try (Stream<Path> files =
-                Stream.concat(Stream.of(Path.of("..", "README.md")), Files.walk(Path.of("..", "docs")))) {
+        try (Stream<Path> docs = Files.walk(Path.of("..", "docs"))) {
+            Stream<Path> files = Stream.concat(Stream.of(Path.of("..", "README.md")), docs);
             for (Path file : files.filter(RunbookTest::isSelected).sorted().toList()) {
                 if (!MarkdownCommandParser.read(file).entries().isEmpty()) {
                     pages.add(file);
