@@ -12,10 +12,9 @@ import io.wgfabric.manager.server.PortChecker;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.eclipse.jetty.alpn.server.ALPNServerConnectionFactory;
@@ -74,7 +73,9 @@ public final class RestServer implements AutoCloseable {
 
     private static RestServer start(
             RestService service, SSLContext tls, InetSocketAddress address, ConnectionLimits limits) {
-        RequestHandler handler = request -> isRootPage(request) ? redirectToWebUi() : service.handle(request);
+        RequestHandler handler = request -> isRootPage(request)
+                ? service.handle(request).thenApply(RestServer::redirectToWebUi)
+                : service.handle(request);
         ConnectionLimitEnforcer guard =
                 new ConnectionLimitEnforcer(new JettyHandler("", handler, limits, service::reject), limits, service);
         service.registerUnauthenticatedGauge(guard::unauthenticatedCount);
@@ -114,9 +115,15 @@ public final class RestServer implements AutoCloseable {
         return "/".equals(request.path()) && Set.of("GET", "HEAD").contains(request.method());
     }
 
-    /** Redirects here and not in the route table, because an application that embeds a manager owns its root path. */
-    private static CompletionStage<RestResponse> redirectToWebUi() {
-        return CompletableFuture.completedFuture(new RestResponse(302, Map.of("Location", "/ui/"), new byte[0], null));
+    /**
+     * Turns the API's response into a redirect that keeps its security headers. The route table cannot do this, because
+     * an application that embeds a manager owns its root path.
+     */
+    private static RestResponse redirectToWebUi(RestResponse notFound) {
+        Map<String, String> headers = new LinkedHashMap<>(notFound.headers());
+        headers.remove("Content-Type");
+        headers.put("Location", "/ui/");
+        return new RestResponse(302, headers, new byte[0], null);
     }
 
     private static QueuedThreadPool createThreadPool() {
