@@ -38,6 +38,13 @@ import org.jspecify.annotations.Nullable;
  * response. Thread-safe.
  */
 public final class RestService implements RequestHandler, AutoCloseable {
+    /** The headers that make a browser treat a response as plain data if it is ever tricked into displaying it. */
+    public static final Map<String, String> SECURITY_HEADERS = Map.of(
+            "X-Content-Type-Options",
+            "nosniff",
+            "Content-Security-Policy",
+            "default-src 'none'; frame-ancestors 'none'");
+
     /** The maximum number of open netmap streams. At 32 KiB each, they fill at most half of the heap. */
     public static final int MAX_STREAMS =
             (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 2 / (32 << 10));
@@ -93,10 +100,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
 
     @Override
     public CompletionStage<RestResponse> handle(RestRequest request) {
-        Map<String, String> headers = new LinkedHashMap<>();
-        // These headers make a browser treat the response as plain data if it is ever tricked into displaying it.
-        headers.put("X-Content-Type-Options", "nosniff");
-        headers.put("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'");
+        Map<String, String> headers = new LinkedHashMap<>(SECURITY_HEADERS);
         // Clients compare their clocks with the one used to validate certificates and tokens.
         headers.put("Date", HTTP_DATE.format(context.clock().instant()));
         return CompletableFuture.completedFuture(request)

@@ -15,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.eclipse.jetty.alpn.server.ALPNServerConnectionFactory;
@@ -73,9 +74,8 @@ public final class RestServer implements AutoCloseable {
 
     private static RestServer start(
             RestService service, SSLContext tls, InetSocketAddress address, ConnectionLimits limits) {
-        RequestHandler handler = request -> isRootPage(request)
-                ? service.handle(request).thenApply(RestServer::redirectToWebUi)
-                : service.handle(request);
+        RequestHandler handler = request ->
+                isRootPage(request) ? CompletableFuture.completedFuture(redirectToWebUi()) : service.handle(request);
         ConnectionLimitEnforcer guard =
                 new ConnectionLimitEnforcer(new JettyHandler("", handler, limits, service::reject), limits, service);
         service.registerUnauthenticatedGauge(guard::unauthenticatedCount);
@@ -115,13 +115,9 @@ public final class RestServer implements AutoCloseable {
         return "/".equals(request.path()) && Set.of("GET", "HEAD").contains(request.method());
     }
 
-    /**
-     * Turns the API's response into a redirect that keeps its security headers. The route table cannot do this, because
-     * an application that embeds a manager owns its root path.
-     */
-    private static RestResponse redirectToWebUi(RestResponse notFound) {
-        Map<String, String> headers = new LinkedHashMap<>(notFound.headers());
-        headers.remove("Content-Type");
+    /** Redirects here and not in the route table, because an application that embeds a manager owns its root path. */
+    private static RestResponse redirectToWebUi() {
+        Map<String, String> headers = new LinkedHashMap<>(RestService.SECURITY_HEADERS);
         headers.put("Location", "/ui/");
         return new RestResponse(302, headers, new byte[0], null);
     }
