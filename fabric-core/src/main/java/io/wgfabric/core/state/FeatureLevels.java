@@ -17,6 +17,7 @@ package io.wgfabric.core.state;
  *   <li>8: tenants; hubs with an unresponsive agent are bypassed.
  *   <li>9: user sign-in with OpenID Connect.
  *   <li>10: revised wording of rejection messages, audit details and status causes.
+ *   <li>11: stricter checks of names and rights.
  * </ul>
  *
  * <p>The text that the state machine produces is part of the state: it is hashed into the audit chain and stored with
@@ -27,7 +28,7 @@ public final class FeatureLevels {
     public static final int INITIAL = 1;
 
     /** The highest feature level (version of the replicated command set) that this build supports. */
-    public static final int LATEST = 10;
+    public static final int LATEST = 11;
 
     /** The feature level that introduced a shared clock. A majority of managers agree on timestamps. */
     public static final int CLUSTER_TIME = 3;
@@ -58,6 +59,9 @@ public final class FeatureLevels {
 
     /** The cluster protocol version that rewords error and audit messages. Their text is replicated state. */
     public static final int REVISED_MESSAGES = 10;
+
+    /** The feature level that checks names and rights by what they grant. */
+    public static final int STRICT_GRANTS = 11;
 
     private FeatureLevels() {}
 }
