@@ -8,6 +8,9 @@ import java.util.regex.Pattern;
  */
 public record NodeName(String text) implements Comparable<NodeName> {
     private static final Pattern PATTERN = Pattern.compile("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?");
+    private static final Pattern RESERVED = Pattern.compile("localhost[46]?|localdomain[46]?|broadcasthost|wpad|isatap"
+            + "|ipv?6-(localhost|loopback|localnet|mcastprefix|allnodes|allrouters|allhosts)"
+            + "|[0-9]+|0x[0-9a-f]*");
 
     public NodeName {
         if (!PATTERN.matcher(text).matches()) {
@@ -18,6 +21,15 @@ public record NodeName(String text) implements Comparable<NodeName> {
 
     public static NodeName parse(String text) {
         return new NodeName(text);
+    }
+
+    /**
+     * Returns whether the name already has another meaning. Such names are the standard entries of {@code /etc/hosts},
+     * the auto-discovery names {@code wpad} and {@code isatap}, numbers (which {@code inet_aton} reads as IPv4
+     * addresses) and node IDs. The constructor accepts them, because stored state may contain them.
+     */
+    public boolean isReserved() {
+        return RESERVED.matcher(text).matches() || NodeId.isValid(text);
     }
 
     @Override
