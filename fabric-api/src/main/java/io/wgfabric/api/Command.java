@@ -252,10 +252,28 @@ public sealed interface Command {
         }
     }
 
-    /** Replaces the access policy. A null policy allows all traffic between nodes. */
-    record SetPolicy(@Nullable AccessPolicy policy) implements Command {
+    /**
+     * Replaces the access policy. A null policy allows all traffic between nodes.
+     *
+     * @param mergeTenants true to confirm a change that connects tenants or removes the rules of a tenant, otherwise
+     *     null
+     */
+    record SetPolicy(
+            @Nullable AccessPolicy policy, @Nullable Boolean mergeTenants) implements Command {
+        public SetPolicy {
+            mergeTenants = Boolean.TRUE.equals(mergeTenants) ? mergeTenants : null;
+        }
+
+        /** Creates a command that is rejected if it would merge tenants. */
+        public SetPolicy(@Nullable AccessPolicy policy) {
+            this(policy, null);
+        }
+
         @Override
         public int contentFeatureLevel() {
+            if (mergeTenants != null) {
+                return 11;
+            }
             return policy != null && policy.selectors().anyMatch(PolicySelector.parse("role:device")::equals) ? 7 : 1;
         }
     }

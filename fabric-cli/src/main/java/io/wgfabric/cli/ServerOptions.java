@@ -126,6 +126,9 @@ final class ServerOptions {
     /** Returns a copy of the settings with the command-line options applied. */
     ServerSettings applyTo(ServerSettings previous) {
         int newPort = orDefault(port, previous.port());
+        if (bind != null && bind.isBlank()) {
+            throw new IllegalArgumentException("--bind is empty; specify the IP address to listen on");
+        }
         // The advertised port follows the listen port, unless they already differ because of port forwarding.
         int advertisedPort = previous.advertisedPort() == previous.port() ? newPort : previous.advertisedPort();
         HostPort advertised = advertise == null

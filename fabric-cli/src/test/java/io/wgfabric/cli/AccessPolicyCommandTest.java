@@ -2,7 +2,9 @@ package io.wgfabric.cli;
 
 import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.LocalNodeStore;
@@ -15,6 +17,8 @@ import io.wgfabric.manager.storage.OperatorCredentialFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -134,5 +138,89 @@ class AccessPolicyCommandTest extends ClusterTestBase {
         assertTrue(names.contains("www.corp.example") && names.contains("web-1.corp.example"), names);
         run(0, "dns", "remove", "db");
         assertTrue(run(1, "dns", "remove", "db").contains("DNS record db not found"));
+    }
+
+    @Test
+    void emptyValueNeverAllowsEverything() throws IOException {
+        ManagerServer manager = cluster.init("m1");
+        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
+        String rule = "rules:\n  - from: ['*']\n    to: ['*']\n";
+        Map<String, String> errors = Map.of(
+                rule + "    ports: []",
+                "'ports' is empty",
+                rule + "    ports:\n    # - tcp/22",
+                "/rules/0/ports has no value",
+                rule + "    ports: ''",
+                "ports",
+                rule + "    ports: [tcp/22]\n    ports: [tcp]",
+                "Duplicate",
+                rule + "    ports: [&tcp tcp/22, *tcp]",
+                "aliases are not supported",
+                rule + "tests: [{from: '*', to: '*', deny: []}]",
+                "test 1 checks nothing",
+                rule + "groups: {g: []}\ntests: [{from: g, to: '*', deny: [tcp]}]",
+                "test 1 checks nothing",
+                rule + "---\ntests: [{from: '*', to: '*', deny: [tcp]}]",
+                "line 5",
+                "rules:\n# - {from: ['*'], to: ['*']}",
+                "/rules has no value",
+                "# rules: []",
+                "must be a mapping");
+
+        assertAll(errors.entrySet().stream().map(error -> () -> {
+            String output = run(2, "policy", "set", writePolicy(error.getKey()));
+            assertTrue(output.contains(error.getValue()), output);
+            run(2, "apply", writePolicy("policy:\n" + error.getKey().indent(2)));
+        }));
+        assertTrue(run(0, "policy", "show").startsWith("# No policy"));
+    }
+
+    @Test
+    void removingThePolicyOfTenantsRequiresConfirmation() throws Exception {
+        ManagerServer manager = cluster.init("m1");
+        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
+        String tenants = """
+                rules:
+                  - {from: ["tag:tenant:a"], to: ["tag:tenant:a"]}
+                  - {from: ["tag:tenant:b"], to: ["tag:tenant:b"]}
+                """;
+        run(0, "policy", "set", writePolicy(tenants));
+        for (String name : List.of("a", "b")) {
+            join(manager, name);
+            run(0, "node", "tag", name, "+tenant:" + name);
+        }
+
+        assertTrue(run(1, "policy", "revert", "0").contains("--merge-tenants"));
+        assertTrue(run(1, "apply", "--yes", writePolicy("policy: none")).contains("--merge-tenants"));
+        String merging = writePolicy(tenants + "  - {from: ['*'], to: ['*']}");
+        assertTrue(run(1, "policy", "set", merging).contains("rule 3"));
+        assertTrue(run(0, "policy", "explain", "a", "b", "tcp/22").startsWith("denied"));
+
+        run(0, "policy", "set", merging, "--merge-tenants");
+        run(0, "policy", "revert");
+        assertTrue(run(0, "policy", "revert", "0", "--merge-tenants").startsWith("Removed the policy"));
+        assertTrue(run(0, "audit").contains("tenants may be merged"));
+    }
+
+    @Test
+    void statusAndDoctorReportPolicyThatNoLongerFitsTheNodes() throws Exception {
+        ManagerServer manager = cluster.init("m1");
+        join(manager, "web-1");
+        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
+        run(0, "node", "tag", "web-1", "+web");
+        run(0, "policy", "set", writePolicy("""
+                rules: [{from: ["tag:web"], to: ["node:m1", internet], ports: [tcp/22]}]
+                tests: [{from: "node:web-1", to: "node:m1", allow: [tcp/22]}]
+                """));
+        assertFalse(run(0, "status").contains("Policy"));
+
+        run(0, "node", "tag", "web-1", "-web");
+
+        for (String output : List.of(run(0, "status"), run(1, "doctor"))) {
+            assertTrue(output.contains("test 1 failed: node:web-1 cannot reach node:m1 on tcp/22"), output);
+            assertTrue(output.contains("no node matches tag:web"), output);
+        }
+        run(0, "node", "tag", "web-1", "+web");
+        assertFalse(run(0, "status").contains("Policy"));
     }
 }

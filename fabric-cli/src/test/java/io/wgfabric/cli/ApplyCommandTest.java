@@ -157,7 +157,7 @@ class ApplyCommandTest extends ClusterTestBase {
         Revision before = view(manager).revision();
         String pool = "pools: [10.9.0.0/16]\n";
         Map<String, String> invalidConfigs = Map.of(
-                "policy:", "[\"policy\"] has no value",
+                "policy:", "/policy has no value",
                 "tokns: []", "tokns",
                 "pools: []", "line 2",
                 "tokens: [{role: peer, ttl: soon}]", "'soon' is not a valid duration",

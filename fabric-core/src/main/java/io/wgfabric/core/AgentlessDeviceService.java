@@ -12,6 +12,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressRanges;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.AgentlessDeviceSpec;
@@ -207,10 +208,11 @@ public final class AgentlessDeviceService {
 
     /**
      * Returns the subnets that a WireGuard client should route through its tunnel. Its own subnets are excluded, as are
-     * those that contain a gateway's endpoint, which would cause a routing loop.
+     * those that contain a gateway's endpoint, which would cause a routing loop, or a non-routable range.
      */
     private static Stream<Prefix> remoteSubnets(FabricStateView view, Node device) {
         List<Prefix> excluded = new ArrayList<>(device.routing().approved());
+        excluded.addAll(AddressRanges.NON_ROUTABLE);
         gateways(view)
                 .forEach(gateway ->
                         gateway.endpoints().addresses().forEach(address -> excluded.add(address.toPrefix())));

@@ -4,6 +4,7 @@ import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressRanges;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +27,7 @@ import java.util.stream.Stream;
  *
  * <ol>
  *   <li>WireGuard's own packets bypass the table, so nothing is encrypted twice, whatever the approved routes and peer
- *       endpoints.
+ *       endpoints. So do packets to non-routable and cloud metadata addresses that a subnet route includes.
  *   <li>Packets from this node's overlay address use the table.
  *   <li>Packets to a manager's underlay address, and a manager's responses, bypass it.
  *   <li>The host's own more specific routes take precedence. Packets from other nodes to this node's subnets use the
@@ -311,6 +312,9 @@ public final class PolicyRoutingRules {
         if (!overlayPrefixes.isEmpty()) {
             rules.add(new Rule(PREF_OVERLAY_END, "from all nop"));
             addWireGuardBypass(config, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, rules);
+            Stream.concat(AddressRanges.NON_ROUTABLE.stream(), AddressRanges.METADATA.stream())
+                    .filter(range -> config.remoteSubnets(v4).stream().anyMatch(range::overlaps))
+                    .forEach(range -> rules.add(bypass(range, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END)));
             for (Address address : config.addresses()) {
                 if (address.isV4() == v4) {
                     rules.add(new Rule(PREF_OVERLAY_SOURCE, "from " + address + " lookup " + OVERLAY_TABLE));
@@ -337,6 +341,9 @@ public final class PolicyRoutingRules {
         if (config.useExitNode()) {
             rules.add(new Rule(PREF_EXIT_END, "from all nop"));
             addWireGuardBypass(config, PREF_EXIT_BYPASS, PREF_EXIT_END, rules);
+            AddressRanges.METADATA.stream()
+                    .filter(range -> range.isV4() == v4)
+                    .forEach(range -> rules.add(bypass(range, PREF_EXIT_BYPASS, PREF_EXIT_END)));
             for (Endpoint manager : config.managers()) {
                 if (manager.address().isV4() == v4) {
                     String match = "from all to " + manager.address() + " iif lo dport " + manager.port();
@@ -347,6 +354,10 @@ public final class PolicyRoutingRules {
             rules.add(new Rule(PREF_EXIT_LOOKUP, "from all lookup " + EXIT_TABLE));
         }
         return rules;
+    }
+
+    private static Rule bypass(Prefix destination, int priority, int target) {
+        return new Rule(priority, "from all to " + show(destination) + " goto " + target);
     }
 
     private static void addWireGuardBypass(RouteConfig config, int priority, int target, Set<Rule> rules) {

@@ -269,4 +269,32 @@ class PolicyRoutingRulesTest {
         return node.run(
                 "sh", "-c", "ip route get " + address + ' ' + String.join(" ", args) + " 2>&1 || echo unreachable");
     }
+
+    /** Covers an exit node, and subnet routes that were approved before such routes were rejected. */
+    @Test
+    @Tag("host")
+    void metadataAddressesNeverEnterTheOverlay() {
+        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
+            Node node = testbed.add("x");
+            node.run("sh", "-ec", "ip route add default dev eth0; ip -6 route add default dev eth0");
+            String before = listRules(node);
+            PolicyRoutingRules rules = new PolicyRoutingRules(new ProcessRunner(node.prefix()), List.of("wgf0"));
+            RouteConfig exit = dualStackConfig(node, true);
+            List<Prefix> halves = prefixes("0.0.0.0/1", "128.0.0.0/1", "::/1", "8000::/1");
+            RouteConfig subnets = new RouteConfig(
+                    exit.addresses(), exit.pools(), halves, Set.of(), exit.wireGuardPorts(), Set.of(), Set.of(), false);
+
+            for (RouteConfig config : List.of(subnets, exit)) {
+                rules.apply(config);
+                for (String address : List.of("169.254.169.254", "100.100.100.200", "fd00:ec2::254")) {
+                    assertTrue(routeGet(node, address).contains("dev eth0"), address);
+                }
+                for (String address : List.of("169.255.0.1", "fd00:ec3::254")) {
+                    assertTrue(routeGet(node, address).contains("unreachable"), address);
+                }
+            }
+            rules.apply(RouteConfig.empty(exit.wireGuardPorts()));
+            assertEquals(before, listRules(node));
+        }
+    }
 }

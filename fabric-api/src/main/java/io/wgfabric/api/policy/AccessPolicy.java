@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * nodes is allowed; with one, traffic that no rule allows is denied. The fabric's own control traffic is always
  * allowed.
  *
- * <p>Immutable. The constructor does not validate the policy; see {@link #validationError}.
+ * <p>Immutable. The constructor does not validate the policy; see {@link #inputError}.
  *
  * @param groups named lists of selectors, which cannot be nested; null if there are none
  * @param rules at most {@link ClusterLimits#MAX_POLICY_RULES} rules; their order does not affect what is allowed
@@ -118,6 +118,22 @@ public record AccessPolicy(
                         "after expanding groups, this policy lists %s nodes, tags and subnets, but the limit is %s;"
                                 + " use tags for large groups",
                         selectorCount, ClusterLimits.MAX_POLICY_SELECTORS));
+    }
+
+    /**
+     * Validates a policy that is about to be set. In addition to {@link #validationError}, this rejects a test that
+     * cannot fail, which a stored policy may contain.
+     */
+    public Optional<TemplatedMessage> inputError() {
+        return validationError()
+                .or(() -> tests().stream()
+                        .filter(test -> (test.allow() == null && test.deny() == null)
+                                || expandGroups(List.of(test.from())).isEmpty()
+                                || expandGroups(List.of(test.to())).isEmpty())
+                        .findFirst()
+                        .map(test -> TemplatedMessage.of(
+                                "test %s checks nothing; list ports under 'allow' or 'deny', and do not use an empty group",
+                                tests().indexOf(test) + 1)));
     }
 
     /** Returns every traffic source and destination named in this policy. Covers rules, tests and groups. */

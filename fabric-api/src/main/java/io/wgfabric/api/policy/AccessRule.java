@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * An ACL rule that allows connections from a set of sources to ports of a set of destinations. Reply traffic needs no
  * rule of its own. Immutable.
  *
- * @param ports the allowed ports; null or empty for all ports and protocols
+ * @param ports the allowed ports; null for all ports and protocols. An empty list is rejected with
+ *     {@link IllegalArgumentException}
  */
 public record AccessRule(
         List<PolicySelector> from,
@@ -17,8 +18,10 @@ public record AccessRule(
     public AccessRule {
         from = List.copyOf(from);
         to = List.copyOf(to);
-        // Normalize "all ports" to null so that equal rules serialize to equal bytes.
-        ports = ports == null || ports.isEmpty() ? null : List.copyOf(ports);
+        if (ports != null && ports.isEmpty()) {
+            throw new IllegalArgumentException("'ports' is empty; list the ports to allow, or remove the rule");
+        }
+        ports = ports == null ? null : List.copyOf(ports);
     }
 
     /** Returns whether this rule allows every port in the given range. */

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
@@ -43,21 +44,35 @@ public final class AccessPolicyCommand {
     private static final long MAX_BYTES = 64 << 10;
 
     private static AccessPolicy read(Path file) throws IOException {
-        return YamlCodec.convert(YamlCodec.read(file, MAX_BYTES, "rules"), AccessPolicy.class, file);
+        AccessPolicy policy = YamlCodec.convert(YamlCodec.read(file, MAX_BYTES, "rules"), AccessPolicy.class, file);
+        policy.inputError().ifPresent(error -> {
+            throw new IllegalArgumentException(file + ": " + error);
+        });
+        return policy;
+    }
+
+    /** A command that replaces the access policy. */
+    abstract static class ReplaceCommand extends AbstractApiCommand {
+        @Option(
+                names = "--merge-tenants",
+                description = "Confirm a change that connects tenants or removes the rules of a tenant.")
+        boolean mergeTenants;
     }
 
     @Command(
             name = "set",
             description = "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
             footer = "  fabric policy set policy.yaml")
-    static final class SetCommand extends AbstractApiCommand {
+    static final class SetCommand extends ReplaceCommand {
         @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/reference/policy.md.")
         private Path file = Path.of("");
 
         @Override
         protected void run() throws IOException {
             AccessPolicy policy = read(file);
-            printer.print(client.api().setPolicy(policy), effect -> "Applied the policy: " + formatSummary(effect));
+            printer.print(
+                    client.api().setPolicy(policy, mergeTenants),
+                    effect -> "Applied the policy: " + formatSummary(effect));
         }
     }
 
@@ -179,7 +194,7 @@ public final class AccessPolicyCommand {
             description = "Restore an earlier access policy as a new version.",
             footer = {"  fabric policy revert", "  fabric policy revert 0      remove the policy and allow all traffic"
             })
-    static final class RevertCommand extends AbstractApiCommand {
+    static final class RevertCommand extends ReplaceCommand {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "VERSION",
@@ -202,7 +217,7 @@ public final class AccessPolicyCommand {
             // The policy is sent back as received, because an unknown field could restrict access.
             JsonNode policy = history.json().path(versions.indexOf(target)).path("policy");
             printer.print(
-                    policy.isMissingNode() ? api.removePolicy() : api.setPolicyJson(policy),
+                    policy.isMissingNode() ? api.removePolicy(mergeTenants) : api.setPolicyJson(policy, mergeTenants),
                     effect -> policy.isMissingNode()
                             ? "Removed the policy: all traffic between nodes is allowed.\n" + formatImpact(effect)
                             : "Restored policy version " + target + ": " + formatSummary(effect));

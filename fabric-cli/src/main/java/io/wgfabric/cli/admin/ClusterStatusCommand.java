@@ -55,6 +55,11 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
                 .collect(Collectors.joining(", "));
         appendField(out, "Nodes", status.nodes().getOrDefault("total", 0) + ": " + counts);
         appendField(out, "Tokens", status.tokens());
+        StatusResponse.PolicyProblems policy = status.policy();
+        if (policy != null) {
+            policy.failedTests().forEach(failure -> appendField(out, "Policy", failure));
+            policy.unmatchedSelectors().forEach(selector -> appendField(out, "Policy", "no node matches " + selector));
+        }
         List<String> header = new ArrayList<>(List.of("ID", "NAME", "ROLE", "STATUS", "API"));
         if (wide) {
             RaftInfo raft = status.raft();

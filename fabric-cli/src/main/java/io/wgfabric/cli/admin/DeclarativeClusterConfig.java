@@ -171,10 +171,9 @@ public record DeclarativeClusterConfig(
     /** Reads a configuration file. If it is invalid, throws IllegalArgumentException with the location of the error. */
     public static DeclarativeClusterConfig read(Path file) throws IOException {
         ObjectNode tree = YamlCodec.read(file, MAX_BYTES, "pools");
-        requireValues(tree, file + ": ");
         if (tree.has("policy") && !tree.get("policy").equals(NONE)) {
             AccessPolicy policy = YamlCodec.convert(tree.get("policy"), AccessPolicy.class, file);
-            policy.validationError().ifPresent(problem -> {
+            policy.inputError().ifPresent(problem -> {
                 throw new IllegalArgumentException(file + ": " + problem);
             });
             tree.set("policy", toTree(policy));
@@ -184,17 +183,6 @@ public record DeclarativeClusterConfig(
             tree.set("signIn", toTree(IdentityProviderSettings.of(signIn.provider())));
         }
         return YamlCodec.convert(tree, DeclarativeClusterConfig.class, file);
-    }
-
-    private static void requireValues(JsonNode value, String path) {
-        if (value.isNull()) {
-            throw new IllegalArgumentException(
-                    path + " has no value; omit the field, or clear it explicitly with [], {} or 'none'");
-        }
-        value.properties().forEach(field -> requireValues(field.getValue(), path + "[\"" + field.getKey() + "\"]"));
-        if (value.isArray()) {
-            value.forEach(item -> requireValues(item, path));
-        }
     }
 
     static JsonNode toTree(Object value) {

@@ -231,6 +231,7 @@ final class Doctor {
         findings.addAll(ManagerHealthChecks.checkClusterTime(reports));
         findings.addAll(ManagerHealthChecks.checkState(reports));
         findings.addAll(ManagerHealthChecks.checkVersions(reports));
+        findings.addAll(ManagerHealthChecks.checkPolicy(reports));
         LocalNodeStore node = installation.node();
         if (node == null) {
             return;

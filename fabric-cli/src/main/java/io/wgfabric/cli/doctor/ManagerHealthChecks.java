@@ -11,6 +11,7 @@ import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.manager.client.FabricClientException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -166,6 +167,23 @@ final class ManagerHealthChecks {
                     + " with 'fabric time set'";
             findings.add(failed("time", message, remedy));
         }
+        return findings;
+    }
+
+    /** Reports the problems of the access policy, as seen by the manager with the newest state. */
+    static List<DiagnosticResult> checkPolicy(List<ManagerReport> reports) {
+        List<DiagnosticResult> findings = new ArrayList<>();
+        String remedy = "compare 'fabric policy show' with the names and tags of the nodes";
+        reports.stream()
+                .max(Comparator.comparing(ManagerReport::stateVersion))
+                .map(ManagerReport::status)
+                .map(StatusResponse::policy)
+                .ifPresent(policy -> {
+                    policy.failedTests().forEach(failure -> findings.add(failed("policy", failure, remedy)));
+                    policy.unmatchedSelectors()
+                            .forEach(
+                                    selector -> findings.add(warning("policy", "no node matches " + selector, remedy)));
+                });
         return findings;
     }
 

@@ -8,11 +8,13 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.exc.StreamReadException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.exc.ValueInstantiationException;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.node.StringNode;
 import tools.jackson.dataformat.yaml.YAMLMapper;
+import tools.jackson.dataformat.yaml.YAMLParser;
 
 /**
  * Reads YAML files and formats JSON values as block-style YAML 1.2. JSON scalars and empty collections are already
@@ -31,18 +33,34 @@ public final class YamlCodec {
             throw new IllegalArgumentException(file + " is larger than " + (maxBytes >> 10) + " KiB");
         }
         try {
-            JsonNode tree = YAMLMapper.builder()
+            YAMLMapper mapper = YAMLMapper.builder()
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                    .build()
-                    .readTree(Files.readString(file));
-            if (tree instanceof ObjectNode mapping) {
-                return mapping;
+                    .build();
+            String text = Files.readString(file);
+            if (!(mapper.readTree(text) instanceof ObjectNode mapping)) {
+                throw new IllegalArgumentException(
+                        "the file must be a mapping with keys such as '" + exampleKey + ":'");
             }
-            throw new IllegalArgumentException(file + " must be a mapping with keys such as '" + exampleKey + ":'");
+            rejectAliases((YAMLParser) mapper.createParser(text));
+            Json.requireValues(mapper.treeAsTokens(mapping));
+            return mapping;
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(file + ": " + e.getMessage(), e);
         } catch (JacksonException e) {
             String line =
                     e.getLocation() == null ? "" : ", line " + e.getLocation().getLineNr();
             throw new IllegalArgumentException(file + line + ": " + e.getOriginalMessage(), e);
+        }
+    }
+
+    /** Rejects YAML aliases, for which the parser returns the anchor's name instead of its value. */
+    private static void rejectAliases(YAMLParser input) {
+        try (input) {
+            while (input.nextToken() != null) {
+                if (input.isCurrentAlias()) {
+                    throw new StreamReadException(input, "YAML aliases are not supported; repeat the value");
+                }
+            }
         }
     }
 

@@ -28,6 +28,7 @@ final class JacksonValueConverter {
     static <E extends Exception> Object fromUntyped(
             @Nullable Object untyped, Class<?> type, Function<String, E> exceptionFactory) throws E {
         try {
+            Json.requireValues(Json.mapper().treeAsTokens(Json.mapper().valueToTree(untyped)));
             return Objects.requireNonNull(Json.mapper().convertValue(untyped, type));
         } catch (JacksonException | IllegalArgumentException e) {
             throw exceptionFactory.apply(String.valueOf(

@@ -10,12 +10,15 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.Node;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.KeyDeserializer;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.cfg.CoercionAction;
+import tools.jackson.databind.cfg.CoercionInputShape;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 
@@ -32,6 +35,24 @@ public final class Json {
         return MAPPER;
     }
 
+    /**
+     * Checks that user input contains no null. Data binding treats null as an omitted field, so a value that was
+     * commented out or left unset in a template would select the default, which can be "all ports" or "no expiry".
+     *
+     * @param input a parser at the start of the input; this method closes it
+     * @throws IllegalArgumentException with the JSON Pointer (RFC 6901) of the first null
+     */
+    public static void requireValues(JsonParser input) {
+        try (input) {
+            for (JsonToken token = input.nextToken(); token != null; token = input.nextToken()) {
+                if (token == JsonToken.VALUE_NULL) {
+                    throw new IllegalArgumentException(input.streamReadContext().pathAsPointer()
+                            + " has no value; set one, because an empty field does not select the default");
+                }
+            }
+        }
+    }
+
     private static JsonMapper build() {
         return JsonMapper.builder(JsonRecordCodec.FACTORY)
                 .changeDefaultVisibility(visibility -> visibility
@@ -42,6 +63,9 @@ public final class Json {
                 .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
                 .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+                .withCoercionConfigDefaults(
+                        config -> config.setCoercion(CoercionInputShape.EmptyString, CoercionAction.Fail))
                 .addMixIn(Command.class, JsonTypeTags.CommandMixin.class)
                 .addMixIn(Event.class, JsonTypeTags.EventMixin.class)
                 .addMixIn(CommandOutcome.class, JsonTypeTags.OutcomeMixin.class)

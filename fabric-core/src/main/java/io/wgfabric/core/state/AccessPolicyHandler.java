@@ -14,6 +14,7 @@ import io.wgfabric.api.policy.PolicyVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Handles changes to the access policy and maintains its version history. */
 final class AccessPolicyHandler {
@@ -22,8 +23,22 @@ final class AccessPolicyHandler {
     private AccessPolicyHandler() {}
 
     static CommandHandlerResult set(StateTransaction tx, SetPolicy command) {
-        Cluster cluster = tx.requireCluster();
         AccessPolicy policy = command.policy();
+        if (policy != null && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.STRICT_GRANTS)) {
+            Optional<TemplatedMessage> error = policy.inputError();
+            if (error.isPresent()) {
+                return rejected(SUBJECT, Reason.INVALID, error.get());
+            }
+        }
+        CommandHandlerResult result = store(tx, policy);
+        return result.isRejected() || command.mergeTenants() == null
+                ? result
+                : accepted(SUBJECT, "%s; confirmed that tenants may be merged", result.message());
+    }
+
+    /** Adds a version to the policy history and makes it the active one. */
+    static CommandHandlerResult store(StateTransaction tx, @Nullable AccessPolicy policy) {
+        Cluster cluster = tx.requireCluster();
         Optional<TemplatedMessage> error = policy == null ? Optional.empty() : policy.validationError();
         if (error.isPresent()) {
             return rejected(SUBJECT, Reason.INVALID, error.get());

@@ -15,6 +15,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressRanges;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.Node;
@@ -33,13 +34,6 @@ final class AddressAllocationHandler {
     private static final int MIN_PREFIX_LENGTH_V6 = 48;
     private static final int MAX_PREFIX_LENGTH_V6 = 120;
 
-    /** The private IPv4 ranges (RFC 1918 section 3, RFC 6598 section 7). */
-    private static final List<Prefix> PRIVATE_V4 = List.of(
-            Prefix.parse("10.0.0.0/8"),
-            Prefix.parse("172.16.0.0/12"),
-            Prefix.parse("192.168.0.0/16"),
-            Prefix.parse("100.64.0.0/10"));
-
     /** The IPv6 unique local range with the L bit set (RFC 4193 section 3.1). */
     private static final Prefix UNIQUE_LOCAL_V6 = Prefix.parse("fd00::/8");
 
@@ -56,6 +50,13 @@ final class AddressAllocationHandler {
         TemplatedMessage error = validatePools(pools);
         if (error != null) {
             return rejected(command.pool(), Reason.INVALID, error);
+        }
+        for (Prefix range : AddressRanges.METADATA) {
+            if (range.overlaps(command.pool())
+                    && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.STRICT_GRANTS)) {
+                String template = "%s overlaps the cloud metadata range %s; choose another pool";
+                return rejected(command.pool(), Reason.INVALID, template, command.pool(), range);
+            }
         }
         Prefix overlappingRoute = SubnetRoutingHandler.findOverlappingRoute(tx, command.pool());
         if (overlappingRoute != null) {
@@ -75,7 +76,7 @@ final class AddressAllocationHandler {
         for (int i = 0; i < pools.size(); i++) {
             Prefix pool = pools.get(i);
             if (pool.isV4()) {
-                if (PRIVATE_V4.stream().noneMatch(range -> range.length() <= pool.length() && range.overlaps(pool))) {
+                if (!AddressRanges.isPrivate(pool)) {
                     return TemplatedMessage.of(
                             "pool %s is not private; choose one of 10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16 or"
                                     + " 100.64.0.0/10",

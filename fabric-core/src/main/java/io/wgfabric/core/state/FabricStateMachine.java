@@ -64,6 +64,10 @@ public final class FabricStateMachine {
         if (!result.isRejected()) {
             result = CommandRegistry.handle(tx, envelope);
         }
+        if (!result.isRejected()) {
+            TemplatedMessage error = TenantIsolationChecker.check(state, tx, envelope.command());
+            result = error == null ? result : CommandHandlerResult.rejected(result.subject(), Reason.INVALID, error);
+        }
         String message = render(state, result.message());
         CommandRejection rejection = result.reason() == null ? null : new CommandRejection(result.reason(), message);
         if (rejection != null) {

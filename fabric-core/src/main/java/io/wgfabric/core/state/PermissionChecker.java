@@ -103,6 +103,11 @@ final class PermissionChecker {
         return rejected(requirement.subject(), Reason.NOT_ALLOWED, message);
     }
 
+    /** Returns whether the actor of the current command has the rights of an admin. */
+    static boolean isAdmin(StateTransaction tx) {
+        return isAllowed(tx, tx.actor, PermissionRequirement.admins(""));
+    }
+
     static CommandHandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRefusal command) {
         tx.events.add(new Event.RefusalRecorded());
         String reason = command.reason().slug();

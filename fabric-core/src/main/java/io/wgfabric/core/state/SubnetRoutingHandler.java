@@ -12,6 +12,7 @@ import io.wgfabric.api.Event;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressRanges;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeRoutingConfig;
@@ -25,18 +26,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the commands for mesh settings, hubs and subnet routes. */
 final class SubnetRoutingHandler {
-    /**
-     * The prefixes that cannot be advertised as subnet routes. They are "this host" and loopback (RFC 1122 section
-     * 3.2.1.3), link-local (RFC 3927, RFC 4291 section 2.4) and multicast.
-     */
-    private static final List<Prefix> NON_ROUTABLE_PREFIXES = List.of(
-            Prefix.parse("0.0.0.0/8"),
-            Prefix.parse("127.0.0.0/8"),
-            Prefix.parse("169.254.0.0/16"),
-            Prefix.parse("224.0.0.0/4"),
-            Prefix.parse("::/127"),
-            Prefix.parse("fe80::/10"),
-            Prefix.parse("ff00::/8"));
 
     private SubnetRoutingHandler() {}
 
@@ -142,6 +131,14 @@ final class SubnetRoutingHandler {
         if (error != null) {
             return rejected(node.id(), Reason.INVALID, error);
         }
+        for (Prefix network : command.networks()) {
+            if (!node.routing().offered().contains(network) && !pools(tx).contains(network)) {
+                CommandHandlerResult rejection = SubnetRouteChecker.checkRange(tx, node, network);
+                if (rejection != null) {
+                    return rejection;
+                }
+            }
+        }
         NodeRoutingConfig routing = node.routing().withAdvertised(command.networks());
         boolean withdrewConsent = consentsToHubRole(tx, node, node.routing()) && !consentsToHubRole(tx, node, routing);
         if (withdrewConsent && isLastHub(tx, node)) {
@@ -172,7 +169,7 @@ final class SubnetRoutingHandler {
                 }
             }
             Address address = network.address();
-            if (NON_ROUTABLE_PREFIXES.stream()
+            if (AddressRanges.NON_ROUTABLE.stream()
                     .anyMatch(nonRoutable -> nonRoutable.isV4() == network.isV4() && nonRoutable.contains(address))) {
                 return TemplatedMessage.of("%s is not a routable subnet", network);
             }
@@ -221,6 +218,10 @@ final class SubnetRoutingHandler {
             if (network.length() == 0 || node.routing().approved().contains(network)) {
                 // Multiple exit nodes are allowed, because each node selects its own.
                 continue;
+            }
+            CommandHandlerResult rejection = SubnetRouteChecker.checkApproval(tx, node, network);
+            if (rejection != null) {
+                return rejection;
             }
             for (Node other : tx.nodes().values()) {
                 TemplatedMessage overlap =

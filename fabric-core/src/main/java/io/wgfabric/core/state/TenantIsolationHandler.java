@@ -4,7 +4,6 @@ import static io.wgfabric.core.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.TemplatedMessage;
@@ -30,10 +29,12 @@ public final class TenantIsolationHandler {
     }
 
     static boolean hasAnyTenant(Cluster cluster) {
-        return rules(cluster).stream()
-                .flatMap(rule -> rule.from().stream())
-                .anyMatch(from ->
-                        from.kind() == PolicySelector.Kind.TAG && from.value().startsWith(TAG_PREFIX));
+        return rules(cluster).stream().flatMap(rule -> rule.from().stream()).anyMatch(TenantIsolationHandler::isTenant);
+    }
+
+    /** Returns whether a policy selector is the tag of a tenant. */
+    public static boolean isTenant(PolicySelector selector) {
+        return selector.kind() == PolicySelector.Kind.TAG && selector.value().startsWith(TAG_PREFIX);
     }
 
     /** Adds a tenant. A hub is not required yet, but the tenant's nodes cannot reach each other until there is one. */
@@ -56,8 +57,8 @@ public final class TenantIsolationHandler {
         }
         rules.add(tenantRule(tag));
         AccessPolicy current = cluster.accessPolicy().orElse(new AccessPolicy(null, List.of(), null));
-        CommandHandlerResult result = AccessPolicyHandler.set(
-                tx, new Command.SetPolicy(new AccessPolicy(current.groups(), rules, current.tests())));
+        CommandHandlerResult result =
+                AccessPolicyHandler.store(tx, new AccessPolicy(current.groups(), rules, current.tests()));
         return result.isRejected() ? result : accepted(tag, "policy %s", result.message());
     }
 

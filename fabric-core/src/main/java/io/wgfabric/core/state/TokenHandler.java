@@ -143,14 +143,14 @@ final class TokenHandler {
 
     private static boolean evictUnusableToken(StateTransaction tx) {
         Optional<Token> unusable = tx.tokens.values().stream()
-                .filter(token -> token.nodes().isEmpty() && !isUsable(tx, token))
+                .filter(token -> token.nodes().isEmpty() && !isUsable(token, tx.time))
                 .findFirst();
         unusable.ifPresent(token -> tx.tokens = tx.tokens.minus(token.id()));
         return unusable.isPresent();
     }
 
-    private static boolean isUsable(StateTransaction tx, Token token) {
-        Token.State state = token.stateAt(tx.time);
+    static boolean isUsable(Token token, Instant now) {
+        Token.State state = token.stateAt(now);
         return state == Token.State.VALID || state == Token.State.NOT_YET_VALID;
     }
 
@@ -185,7 +185,7 @@ final class TokenHandler {
      */
     static int revokeCreatedUpTo(StateTransaction tx, Instant time) {
         List<Token> affected = tx.tokens.values().stream()
-                .filter(token -> !token.created().isAfter(time) && isUsable(tx, token))
+                .filter(token -> !token.created().isAfter(time) && isUsable(token, tx.time))
                 .toList();
         for (Token token : affected) {
             tx.events.add(new Event.TokenRevoked(markRevoked(tx, token).id()));

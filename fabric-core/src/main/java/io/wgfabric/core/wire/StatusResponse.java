@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param voters the IDs of the voting managers
  * @param nodes the node count per status, and {@code total}
  * @param time absent in the response of a 0.1.0 manager
+ * @param policy absent if the access policy has no problems, or if the caller is a peer
  */
 public record StatusResponse(
         ClusterId cluster,
@@ -44,7 +45,15 @@ public record StatusResponse(
         List<Prefix> pools,
         RaftInfo raft,
         @Nullable ClusterTimeInfo time,
+        @Nullable PolicyProblems policy,
         String version) {
+    /**
+     * The parts of the access policy that do not fit the current nodes. Long lists are truncated.
+     *
+     * @param failedTests one message per failed assertion
+     * @param unmatchedSelectors the selectors that match no active node
+     */
+    public record PolicyProblems(List<String> failedTests, List<String> unmatchedSelectors) {}
 
     public record ManagerRef(NodeId id, NodeName name) {}
 

@@ -48,7 +48,9 @@ class PolicyEvaluatorTest {
         return new AccessRule(
                 selectors(from.split(" ")),
                 selectors(to.split(" ")),
-                Stream.of(ports).map(PortRange::parse).toList());
+                ports.length == 0
+                        ? null
+                        : Stream.of(ports).map(PortRange::parse).toList());
     }
 
     private static AccessPolicy policy(AccessRule... rules) {

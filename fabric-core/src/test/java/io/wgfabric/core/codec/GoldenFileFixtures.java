@@ -275,6 +275,7 @@ public final class GoldenFileFixtures {
         commands.put("add-tenant-1", new InternalCommand.AddTenant("tenant:acme"));
         commands.put("bypass-hub-1", new InternalCommand.BypassHub(NodeId.of(1), true));
         commands.put("move-devices-1", new InternalCommand.MoveDevices(NodeId.of(1), List.of(device.id())));
+        commands.put("set-policy-1-merge-tenants", new Command.SetPolicy(null, true));
         commands.put("set-policy-1-none", new Command.SetPolicy(null));
         return commands;
     }

@@ -291,17 +291,31 @@ public final class FabricClient {
 
     /** Sets the access policy. The test cases that the policy contains must pass. Admins only. */
     public ManagerResponse<PolicyImpact> setPolicy(AccessPolicy policy) {
-        return call("PUT", "/v1/policy", policy, PolicyImpact.class);
+        return setPolicy(policy, false);
+    }
+
+    /** Sets the access policy. With {@code mergeTenants}, it may connect tenants. Admins only. */
+    public ManagerResponse<PolicyImpact> setPolicy(AccessPolicy policy, boolean mergeTenants) {
+        return call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
     }
 
     /** Sets the access policy from JSON. Fields unknown to this client are preserved. Admins only. */
-    public ManagerResponse<PolicyImpact> setPolicyJson(JsonNode policy) {
-        return call("PUT", "/v1/policy", policy, PolicyImpact.class);
+    public ManagerResponse<PolicyImpact> setPolicyJson(JsonNode policy, boolean mergeTenants) {
+        return call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
     }
 
     /** Removes the access policy. All traffic between nodes is then allowed. Admins only. */
     public ManagerResponse<PolicyImpact> removePolicy() {
-        return call("DELETE", "/v1/policy", null, PolicyImpact.class);
+        return removePolicy(false);
+    }
+
+    /** Removes the access policy. A cluster with tenants requires {@code mergeTenants}. Admins only. */
+    public ManagerResponse<PolicyImpact> removePolicy(boolean mergeTenants) {
+        return call("DELETE", policyPath(mergeTenants), null, PolicyImpact.class);
+    }
+
+    private static String policyPath(boolean mergeTenants) {
+        return "/v1/policy" + (mergeTenants ? "?merge-tenants=true" : "");
     }
 
     /** Tests an access policy without applying it. Runs the policy's tests and returns its impact. */

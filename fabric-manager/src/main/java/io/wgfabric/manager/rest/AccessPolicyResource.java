@@ -54,7 +54,7 @@ final class AccessPolicyResource {
         return view.cluster().flatMap(Cluster::accessPolicy);
     }
 
-    private static List<TrafficSourceOrDestination> nodes(FabricStateView view) {
+    static List<TrafficSourceOrDestination> nodes(FabricStateView view) {
         return view.nodes().stream()
                 .filter(Node::isActive)
                 .map(TrafficSourceOrDestination::of)
@@ -122,7 +122,7 @@ final class AccessPolicyResource {
 
     private static AccessPolicy parsePolicy(RestExchange exchange) {
         AccessPolicy policy = exchange.parseBody(AccessPolicy.class);
-        policy.validationError().ifPresent(problem -> {
+        policy.inputError().ifPresent(problem -> {
             throw invalid(problem.toString());
         });
         return policy;
@@ -159,7 +159,8 @@ final class AccessPolicyResource {
      * because it is compared with the version before the one that the command created.
      */
     private void submit(RestExchange exchange, @Nullable AccessPolicy policy) {
-        support.respondAsync(exchange, support.submit(exchange, new Command.SetPolicy(policy)), 200, outcome -> {
+        Command command = new Command.SetPolicy(policy, exchange.booleanParam("merge-tenants"));
+        support.respondAsync(exchange, support.submit(exchange, command), 200, outcome -> {
             int number = outcome.orThrow().events().stream()
                     .filter(Event.PolicySet.class::isInstance)
                     .map(event -> ((Event.PolicySet) event).number())

@@ -273,10 +273,12 @@ final class RestRouteTable {
                         .returns(ApiResponses.PolicyResponse.class),
                 route(PUT, "/v1/policy", policies::set, ADMIN)
                         .withSummary("Sets the access policy if its embedded tests pass.")
+                        .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .accepts(AccessPolicy.class)
                         .returns(ApiResponses.PolicyImpact.class),
                 route(DELETE, "/v1/policy", policies::remove, ADMIN)
                         .withSummary("Removes the access policy, allowing all traffic between nodes.")
+                        .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .returns(ApiResponses.PolicyImpact.class),
                 route(POST, "/v1/policy/test", policies::test, VIEWER, MANAGER)
                         .withSummary("Previews the effect of an access policy without applying it.")

@@ -59,6 +59,7 @@ final class StatusResource {
 
     private final RestApiDependencies context;
     private final AsyncRestResponder support;
+    private final PolicyProblemDetector policyProblems = new PolicyProblemDetector();
     private final AtomicBoolean digesting = new AtomicBoolean();
     private volatile @Nullable StateDigest latestDigest;
 
@@ -71,14 +72,15 @@ final class StatusResource {
         boolean exact = exchange.booleanParam("exact")
                 && exchange.caller() instanceof ApiCallerIdentity.ApiUser user
                 && user.access() == Operator.AccessLevel.ADMIN;
-        support.respondToRead(exchange, support.readForCaller(exchange), read -> toResponse(read, exact));
+        support.respondToRead(
+                exchange, support.readForCaller(exchange), read -> toResponse(read, exact, exchange.caller()));
     }
 
     private RaftMemberStatus logStatus() {
         return context.fabric().log().status();
     }
 
-    private StatusResponse toResponse(AsyncRestResponder.ReadResult read, boolean exact) {
+    private StatusResponse toResponse(AsyncRestResponder.ReadResult read, boolean exact, ApiCallerIdentity caller) {
         FabricStateView view = read.view();
         StateDigest digest = exact ? StateDigest.of(view) : digest(view);
         RaftMemberStatus log = logStatus();
@@ -109,6 +111,7 @@ final class StatusResource {
                 new RaftInfo(
                         log.role().name().toLowerCase(Locale.ROOT), log.term(), log.commitIndex(), log.appliedIndex()),
                 time(view, context.fabric().clock()),
+                caller.isPeer() ? null : policyProblems.detect(cluster, view),
                 BuildVersion.text());
     }
 

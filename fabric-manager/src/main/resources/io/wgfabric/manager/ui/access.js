@@ -42,9 +42,9 @@ function accessCheckForm() {
 }
 
 async function applyPolicy(text, context) {
-  const result = await runAction(() => mutate("POST", "/v1/policy/test", JSON.parse(text)), "Policy tested");
+  const result = await runAction(() => mutate("POST", "/v1/policy/test", text), "Policy tested");
   if (result && await confirmDialog("Apply this policy?", describeTestResult(result), "Apply", [], true)) {
-    await runAction(() => mutate("PUT", "/v1/policy", JSON.parse(text)), "Policy applied");
+    await runAction(() => mutate("PUT", "/v1/policy", text), "Policy applied");
     context.refresh();
   }
 }
@@ -58,7 +58,7 @@ function policyEditor(context) {
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     output.textContent = "";
-    const result = await runAction(() => mutate("POST", "/v1/policy/test", JSON.parse(text.value)), "Policy tested. No changes were applied.");
+    const result = await runAction(() => mutate("POST", "/v1/policy/test", text.value), "Policy tested. No changes were applied.");
     if (result) {
       output.textContent = describeTestResult(result);
     }
@@ -73,9 +73,9 @@ export function mount(container, context) {
   let lastFingerprint = "";
   container.append(accessCheckForm(), policy, el("h2", {}, "Edit policy"), editor.section, el("h2", {}, "Versions"), versions);
   return {
-    async update() {
+    async update(cluster) {
       const [current, history] = await Promise.all([get("/v1/policy"), get("/v1/policy/versions")]);
-      const fingerprint = JSON.stringify([current, history]);
+      const fingerprint = JSON.stringify([current, history, cluster.policy]);
       if (fingerprint === lastFingerprint) {
         return;
       }
@@ -92,7 +92,7 @@ export function mount(container, context) {
           rules.map((rule, index) => [String(index + 1), monoList(rule.from), monoList(rule.to), ports(rule.ports)]),
           current.policy ? "No rules: all traffic is denied." : "No access policy: all traffic between nodes is allowed."),
         ...tableSection("Groups", "Named sets of selectors", ["Name", "Members"], Object.entries(groups).map(([name, members]) => [name, monoList(members)])),
-        ...tableSection("Tests", "All tests pass", ["From", "To", "Allow", "Deny"],
+        ...tableSection("Tests", cluster.policy?.failedTests.join("; ") || "All tests pass", ["From", "To", "Allow", "Deny"],
           tests.map((test) => [mono(test.from), mono(test.to), monoList(test.allow ?? []), monoList(test.deny ?? [])])));
       render(versions, table("Policy history, oldest first", ["Version", "Applied", "Applied by", "Rules"],
         history.versions.map((version) => [String(version.version), relativeTime(version.since), version.by,

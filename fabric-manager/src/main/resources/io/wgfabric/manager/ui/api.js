@@ -15,7 +15,8 @@ async function send(method, path, headers, body) {
   const request = { method, headers: { "Fabric-Page": "1", ...headers }, signal: AbortSignal.timeout(TIMEOUT_MILLIS) };
   if (body !== undefined) {
     request.headers["Content-Type"] = "application/json";
-    request.body = JSON.stringify(body);
+    // JSON that the user typed is sent unchanged, because parsing it here would hide duplicate keys.
+    request.body = typeof body === "string" ? body : JSON.stringify(body);
   }
   let response;
   try {

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.rest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
@@ -11,6 +12,8 @@ import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AccessPolicyResourceTest extends ManagerTestBase {
     @Test
@@ -35,5 +38,40 @@ class AccessPolicyResourceTest extends ManagerTestBase {
 
     private static String unfiltered(TestRestClient admin) throws Exception {
         return admin.send("GET", "/v1/policy").json().path("unfiltered").toString();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            PUT  | /v1/policy      | {'rules':[{'from':['*'],'to':['*'],'ports':[]}]}                | is empty
+            PUT  | /v1/policy      | {'rules':[{'from':['*'],'to':['*'],'ports':null}]}              | has no value
+            PUT  | /v1/policy      | {'rules':[],'rules':[{'from':['*'],'to':['*']}]}                | duplicate
+            PUT  | /v1/policy      | {'rules':[],'tests':[{'from':'*','to':'*'}]}                    | checks nothing
+            POST | /v1/policy/test | {'rules':[],'tests':[{'from':'*','to':'*'}]}                    | checks nothing
+            PUT  | /v1/policy?merge-tenants= | {'rules':[]}                                          | true or false
+            POST | /v1/tokens      | {'role':'peer','uses':0.5}                                      | uses
+            POST | /v1/tokens      | {'role':'peer','needsApproval':''}                              | needsApproval
+            POST | /v1/devices     | {'name':'guest','ttlSeconds':null}                              | ttlSeconds
+            POST | /v1/devices     | {'name':'guest','ttlSeconds':''}                                | ttlSeconds
+            """)
+    void rejectsEmptyOrAmbiguousValue(String method, String path, String body, String error) throws Exception {
+        TestResponse response = manager.operatorClient().send(method, path, body.replace('\'', '"'));
+
+        TestResponse.assertProblem("invalid", response);
+        assertTrue(response.body().contains(error), response.body());
+    }
+
+    @Test
+    void statusHidesPolicyProblemsFromPeers() throws Exception {
+        TestManager.JoinedNode peer = manager.join("web-1");
+        List<PolicySelector> missing = List.of(PolicySelector.parse("node:payroll"));
+        manager.submit(
+                new Command.SetPolicy(new AccessPolicy(null, List.of(new AccessRule(missing, missing, null)), null)));
+
+        assertEquals(
+                "[\"node:payroll\"]",
+                get("/v1/status").at("/policy/unmatchedSelectors").toString());
+        TestResponse status = manager.clientFor(peer).send("GET", "/v1/status");
+        TestResponse.assertStatus(200, status);
+        assertFalse(status.body().contains("payroll"));
     }
 }

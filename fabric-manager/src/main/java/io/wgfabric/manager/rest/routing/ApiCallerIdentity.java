@@ -17,6 +17,11 @@ public sealed interface ApiCallerIdentity {
         return null;
     }
 
+    /** Returns whether the caller is a node other than a manager. */
+    default boolean isPeer() {
+        return this instanceof Member member && !member.node().isManager();
+    }
+
     /** Returns the caller's identity for the audit log. */
     Actor actor();
 

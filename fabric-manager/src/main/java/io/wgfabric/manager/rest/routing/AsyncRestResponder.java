@@ -107,8 +107,8 @@ public final class AsyncRestResponder {
      * callers get the latest state from the leader.
      */
     public CompletionStage<ReadResult> readForCaller(RestExchange exchange) {
-        boolean peer = exchange.caller() instanceof ApiCallerIdentity.Member member
-                && !member.node().isManager();
-        return peer ? CompletableFuture.completedFuture(new ReadResult(fabric.view(), isLeaderless())) : readLatest();
+        return exchange.caller().isPeer()
+                ? CompletableFuture.completedFuture(new ReadResult(fabric.view(), isLeaderless()))
+                : readLatest();
     }
 }

@@ -15,7 +15,7 @@ final class JsonErrorFormatter {
             return "unknown field '" + path(e) + "'";
         }
         if (e instanceof StreamReadException) {
-            return "request body has invalid JSON or trailing content at line "
+            return "request body has invalid JSON, a duplicate field or trailing content at line "
                     + e.getLocation().getLineNr() + ", column "
                     + e.getLocation().getColumnNr();
         }

@@ -23,6 +23,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadFeature;
 
 /** A REST request together with its response. Used by one thread at a time. */
 public final class RestExchange {
@@ -78,16 +79,21 @@ public final class RestExchange {
         if (request.body().length == 0) {
             throw invalid("request must have a JSON body");
         }
-        T value;
         try {
-            value = Json.mapper().readValue(request.body(), type);
+            T value = Json.mapper()
+                    .readerFor(type)
+                    .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+                    .readValue(request.body());
+            if (value == null) {
+                throw invalid("request body must not be null");
+            }
+            Json.requireValues(Json.mapper().createParser(request.body()));
+            return value;
         } catch (JacksonException e) {
             throw invalid(JsonErrorFormatter.describe(e));
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
         }
-        if (value == null) {
-            throw invalid("request body must not be null");
-        }
-        return value;
     }
 
     public String pathParam(String name) {
@@ -125,7 +131,8 @@ public final class RestExchange {
         if (text == null || text.equals("false")) {
             return false;
         }
-        if (text.equals("true") || text.isEmpty()) {
+        // A bare "?name" sets the flag, but "?name=" is what an unset variable in a script produces.
+        if (text.equals("true") || ("&" + request.query() + "&").contains("&" + name + "&")) {
             return true;
         }
         throw invalid("query parameter '" + name + "' must be true or false");
