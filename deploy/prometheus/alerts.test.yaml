@@ -158,7 +158,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
-              summary: '2 nodes accept traffic that the access policy denies'
+              summary: '2 nodes cannot enforce the access policy'
               runbook: 'docs/runbook/monitoring.md#access-policy-not-enforced'
       - eval_time: 9m
         alertname: FabricNodesUnfiltered

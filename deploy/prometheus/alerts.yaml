@@ -89,7 +89,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value }} nodes accept traffic that the access policy denies'
+          summary: '{{ $value }} nodes cannot enforce the access policy'
           runbook: 'docs/runbook/monitoring.md#access-policy-not-enforced'
 
       - alert: FabricNetmapRejected

@@ -46,6 +46,7 @@ public final class Agent implements AutoCloseable {
     private final NetmapReceiver receiver;
     private final StatusReporter reporter;
     private final ReconcileLoop loop;
+    private final ReconcileLoop.Host host;
     private final ScheduledExecutorService executor =
             Executors.newSingleThreadScheduledExecutor(task -> daemonThread(task, "fabric-reporter"));
     private final CountDownLatch terminated = new CountDownLatch(1);
@@ -62,6 +63,7 @@ public final class Agent implements AutoCloseable {
             throws IOException {
         this.store = store;
         this.tunnel = tunnel;
+        this.host = host;
         this.clock = clock;
         identity = store.identity();
         NodeId node = identity.node();
@@ -155,7 +157,7 @@ public final class Agent implements AutoCloseable {
      */
     public void exportMetrics(Path file) {
         AgentMetricsCollector collector = new AgentMetricsCollector(
-                store, tunnel.description(), receiver, reporter, rotator::keys, this::interfaces);
+                store, tunnel.description(), receiver, reporter, rotator::keys, this::interfaces, host::droppedPackets);
         stopMetrics();
         metrics = MetricsFileWriter.start(file, () -> collector.collect().text());
     }

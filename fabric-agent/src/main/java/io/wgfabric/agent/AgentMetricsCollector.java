@@ -1,5 +1,6 @@
 package io.wgfabric.agent;
 
+import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.agent.metrics.NodeMetrics;
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.metrics.TrafficCounter;
@@ -7,6 +8,7 @@ import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.core.wire.BuildVersion;
 import java.io.IOException;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +20,7 @@ final class AgentMetricsCollector {
     private final StatusReporter reporter;
     private final Supplier<WireGuardKeys> keys;
     private final Supplier<@Nullable ObservedWireGuardState> interfaces;
+    private final Supplier<Map<DropReason, Long>> drops;
     private final TrafficCounter traffic = new TrafficCounter();
     private PublicKey mainKey;
     private long rotations;
@@ -28,13 +31,15 @@ final class AgentMetricsCollector {
             NetmapReceiver receiver,
             StatusReporter reporter,
             Supplier<WireGuardKeys> keys,
-            Supplier<@Nullable ObservedWireGuardState> interfaces) {
+            Supplier<@Nullable ObservedWireGuardState> interfaces,
+            Supplier<Map<DropReason, Long>> drops) {
         this.store = store;
         this.backend = backend;
         this.receiver = receiver;
         this.reporter = reporter;
         this.keys = keys;
         this.interfaces = interfaces;
+        this.drops = drops;
         mainKey = keys.get().main().publicKey();
     }
 
@@ -55,6 +60,7 @@ final class AgentMetricsCollector {
                 receiver.rejectedCount(),
                 countRotations(),
                 receiver.streamCount(),
+                drops.get(),
                 status.observedAt());
     }
 

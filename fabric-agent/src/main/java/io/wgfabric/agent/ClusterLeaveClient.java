@@ -5,6 +5,7 @@ import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.dns.DnsConfigurator;
 import io.wgfabric.agent.firewall.FirewallAllowRules;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.firewall.HostInterfaces;
 import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.firewall.PacketFilter;
@@ -57,8 +58,8 @@ public final class ClusterLeaveClient {
             NftablesFirewall firewall = new NftablesFirewall();
             Set<String> interfaces = WireGuardBackendFactory.allInterfaces(interfaceName);
             new ForwardingConfigurator(interfaces, store.hostSettings().forwarding(), firewall)
-                    .set(ForwardingConfigurator.Config.NONE);
-            new PacketFilter(firewall, interfaceName, interfaces).apply(null);
+                    .apply(ForwardingConfigurator.Config.NONE, HostInterfaces.read(interfaces));
+            new PacketFilter(firewall, interfaceName).remove();
             new DnsConfigurator(interfaceName).clear();
             new FirewallAllowRules(interfaces).apply(List.of(), false);
             RouteConfig noRoutes = RouteConfig.empty(ports);

@@ -1,10 +1,7 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.dns.DnsServer;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
-import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.paths.PathSelector;
-import io.wgfabric.agent.paths.PeerPathChangeNotifier;
 import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.DesiredPeer;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
@@ -14,21 +11,16 @@ import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
-import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.peering.EndpointCandidate;
 import io.wgfabric.core.peering.PeerPath;
 import io.wgfabric.core.peering.RelaySelector;
 import io.wgfabric.core.peering.RoutePlan;
-import io.wgfabric.core.state.TenantIsolationHandler;
 import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -98,55 +90,8 @@ final class DesiredTunnelStateFactory {
 
     static ForwardingConfigurator.Config forwarding(Netmap netmap, Member self) {
         boolean relays = RelaySelector.canRelay(self) || self.isGateway();
-        List<Prefix> relayedRoutes = relays ? subnetsOfOthers(netmap, self) : List.of();
-        return new ForwardingConfigurator.Config(relays, netmap.pools(), self.subnetRoutes(), relayedRoutes);
-    }
-
-    private static List<Prefix> subnetsOfOthers(Netmap netmap, Member self) {
-        return netmap.members().stream()
-                .filter(member -> !member.id().equals(self.id()))
-                .flatMap(member -> member.subnetRoutes().stream())
-                .filter(network -> network.length() > 0)
-                .toList();
-    }
-
-    /** Returns the inbound traffic that this node's firewall must allow. Null means all traffic. */
-    static PacketFilter.@Nullable Config filterScope(Netmap netmap, Member self) {
-        List<FilterRule> rules = netmap.filterRulesFor(self).orElse(null);
-        if (rules == null) {
-            return null;
-        }
-        List<Prefix> transit = new ArrayList<>(netmap.pools());
-        transit.addAll(netmap.routesViaHubs());
-        transit.addAll(subnetsOfOthers(netmap, self));
-        List<Prefix> subnets = new ArrayList<>(self.subnetRoutes());
-        subnets.removeIf(network -> network.length() == 0);
-        GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
-        if (gateways != null) {
-            netmap.devices().forEach(device -> subnets.addAll(device.prefixes()));
-        }
-        return new PacketFilter.Config(
-                rules,
-                self.addresses(),
-                subnets,
-                self.isHub() ? transit : List.of(),
-                self.api() == null ? Set.of() : Set.of(RouteConfigFactory.port(self.api())),
-                Set.of(PeerPathChangeNotifier.PORT, DnsServer.PORT),
-                gateways == null ? List.of() : gateways.addresses(),
-                belongsToTenant(self) && !self.isHub() ? hubsAndManagers(netmap) : null);
-    }
-
-    private static boolean belongsToTenant(Member self) {
-        return self.tags() != null
-                && self.tags().stream().anyMatch(tag -> tag.startsWith(TenantIsolationHandler.TAG_PREFIX));
-    }
-
-    private static List<Prefix> hubsAndManagers(Netmap netmap) {
-        return netmap.members().stream()
-                .filter(member -> member.isHub() || member.role() == NodeRole.MGMT)
-                .flatMap(member -> member.addresses().stream())
-                .map(Address::toPrefix)
-                .toList();
+        return new ForwardingConfigurator.Config(
+                relays, netmap.pools(), self.subnetRoutes(), netmap.subnetsOfOthers(self));
     }
 
     static boolean isExitNode(Member member) {

@@ -2,8 +2,10 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.dns.DnsConfigurator;
+import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.agent.firewall.FirewallAllowRules;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.firewall.HostInterfaces;
 import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.firewall.PacketFilter;
@@ -13,11 +15,13 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.Heartbeat;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +38,8 @@ final class HostConfigurator implements ReconcileLoop.Host {
     private final NftablesFirewall firewall = new NftablesFirewall();
     private final OverlayTrafficLeakGuard leakGuard;
     private final ForwardingConfigurator forwarding;
-    private final PacketFilter filter;
+    private final @Nullable PacketFilter filter;
+    private final Set<String> interfaces;
     private final DnsConfigurator dns;
 
     /** The rules that allow mesh traffic through third-party firewalls. A gateway also needs its device interface. */
@@ -47,19 +52,21 @@ final class HostConfigurator implements ReconcileLoop.Host {
     /** The netmap from which the cached firewall rules were computed. */
     private @Nullable Netmap filterNetmap;
 
-    private PacketFilter.@Nullable Config filterScope;
+    private PacketFilter.@Nullable Config filterConfig;
+    private @Nullable String filterError;
+    private HostInterfaces host = HostInterfaces.NONE;
+    private List<Prefix> advertisedRoutes = List.of();
     private @Nullable List<AccessRule> rules;
 
     HostConfigurator(HostSettingsStore settings, IdentityStore.Identity identity) {
         this.settings = settings;
         role = identity.role();
         String interfaceName = identity.interfaceName();
-        Set<String> interfaces =
-                interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
+        interfaces = interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
         leakGuard = new OverlayTrafficLeakGuard(firewall, interfaceName);
         forwarding = new ForwardingConfigurator(interfaces, settings.forwarding(), firewall);
         dns = new DnsConfigurator(interfaceName);
-        filter = new PacketFilter(firewall, String.valueOf(interfaceName), interfaces);
+        filter = interfaceName == null ? null : new PacketFilter(firewall, interfaceName);
         meshExceptions = new FirewallAllowRules(
                 interfaceName == null ? Set.of() : WireGuardBackendFactory.interfaceNames(interfaceName));
         gatewayExceptions = new FirewallAllowRules(interfaces);
@@ -71,8 +78,56 @@ final class HostConfigurator implements ReconcileLoop.Host {
     }
 
     @Override
-    public String applyPacketFilter(Netmap netmap, Netmap.Member self) {
-        return filter.apply(filterScope(netmap, self));
+    public void observe() {
+        try {
+            if (!interfaces.isEmpty()) {
+                host = HostInterfaces.read(interfaces);
+            }
+            List<Prefix> routes = settings.advertisedRoutes();
+            if (!routes.equals(advertisedRoutes)) {
+                advertisedRoutes = routes;
+                filterConfig = null;
+            }
+        } catch (IOException e) {
+            // Continue with the previous values, because removed peers and rules must still take effect.
+            LOGGER.log(Level.WARNING, "Cannot read the network settings of this host: {0}", e.getMessage());
+        }
+    }
+
+    @Override
+    public PacketFilterStatus applyPacketFilter(Netmap netmap, Netmap.Member self) throws IOException {
+        PacketFilter.Config config = filterConfig(netmap, self);
+        boolean hasPolicy = config.policy() != null;
+        if (filter == null) {
+            String error =
+                    "the agent has no network interface to filter; your application must enforce the access policy";
+            return hasPolicy ? new PacketFilterStatus(error, false, List.of()) : PacketFilterStatus.ACTIVE;
+        }
+        String error = filter.apply(config, host);
+        String consequence = hasPolicy
+                ? Heartbeat.TUNNEL_DOWN_PREFIX
+                : "the overlay is not isolated from this host's other networks: ";
+        recordFilterError(error.isEmpty() ? "" : consequence + error);
+        return new PacketFilterStatus(
+                error,
+                hasPolicy && !error.isEmpty(),
+                DesiredTunnelStateFactory.isExitNode(self) ? host.publicSubnets() : List.of());
+    }
+
+    private void recordFilterError(String message) throws IOException {
+        if (!message.equals(filterError)) {
+            if (!message.isEmpty()) {
+                LOGGER.log(Level.WARNING, "No packet filter; {0}", message);
+            }
+            // Assign first: a full disk must not keep the next pass from taking the tunnel down.
+            filterError = message;
+            settings.saveFilterError(message);
+        }
+    }
+
+    @Override
+    public Map<DropReason, Long> droppedPackets() {
+        return filter == null ? Map.of() : filter.drops().totals();
     }
 
     @Override
@@ -82,8 +137,8 @@ final class HostConfigurator implements ReconcileLoop.Host {
 
     @Override
     public void reconcile(Netmap netmap, Netmap.Member self, boolean hostInterfaces) throws IOException {
-        ForwardingConfigurator.Config config = restrictToAdvertised(DesiredTunnelStateFactory.forwarding(netmap, self));
-        forwarding.set(config);
+        ForwardingConfigurator.Config config = filterConfig(netmap, self).forwarding();
+        forwarding.apply(config, host);
         dns.reconcile(netmap, self, settings.isDnsEnabled());
         if (hostInterfaces) {
             FirewallAllowRules exceptions = self.isGateway() ? gatewayExceptions : meshExceptions;
@@ -99,8 +154,10 @@ final class HostConfigurator implements ReconcileLoop.Host {
 
     @Override
     public void clear() {
-        forwarding.set(ForwardingConfigurator.Config.NONE);
-        filter.apply(null);
+        forwarding.apply(ForwardingConfigurator.Config.NONE, host);
+        if (filter != null) {
+            filter.remove();
+        }
         dns.clear();
         gatewayExceptions.apply(List.of(), false);
     }
@@ -111,32 +168,30 @@ final class HostConfigurator implements ReconcileLoop.Host {
         dns.release();
     }
 
-    /**
-     * Returns the packet filter configuration that enforces the access policy. Null if all inbound traffic is allowed.
-     * Cached per netmap.
-     */
+    /** Returns the packet filter configuration, which is cached until the netmap or the advertised routes change. */
     @SuppressWarnings("ReferenceEquality")
-    private PacketFilter.@Nullable Config filterScope(Netmap netmap, Netmap.Member self) {
-        if (filterNetmap != netmap) {
+    private PacketFilter.Config filterConfig(Netmap netmap, Netmap.Member self) {
+        if (filterConfig == null || filterNetmap != netmap) {
             filterNetmap = netmap;
-            filterScope = DesiredTunnelStateFactory.filterScope(netmap, self);
+            filterConfig = PacketFilterConfigFactory.of(
+                    netmap, self, restrictToAdvertised(DesiredTunnelStateFactory.forwarding(netmap, self)));
             if (!Objects.equals(netmap.rules(), rules)) {
                 rules = netmap.rules();
                 if (rules == null) {
                     LOGGER.log(Level.INFO, "Netmap revision {0} has no access policy", netmap.revision());
                 } else {
-                    String format = "Netmap revision {0} has an access policy with {1} rules";
+                    String format =
+                            "Netmap revision {0} has an access policy with {1} {1,choice,0#rules|1#rule|1<rules}";
                     LOGGER.log(Level.INFO, format, netmap.revision(), rules.size());
                 }
             }
         }
-        return filterScope;
+        return filterConfig;
     }
 
     /** Restricts forwarding to the routes that this node advertises. A compromised manager thus cannot add others. */
-    private ForwardingConfigurator.Config restrictToAdvertised(ForwardingConfigurator.Config requested)
-            throws IOException {
-        List<Prefix> advertised = new ArrayList<>(settings.advertisedRoutes());
+    private ForwardingConfigurator.Config restrictToAdvertised(ForwardingConfigurator.Config requested) {
+        List<Prefix> advertised = new ArrayList<>(advertisedRoutes);
         if (role == NodeRole.MGMT) {
             advertised.addAll(requested.pools());
         }

@@ -34,10 +34,12 @@ public final class HostSettingsStore {
 
     private record QuarantineState(String why) {}
 
+    private record FilterError(String message) {}
+
     private record DnsSetting(boolean on) {}
 
     /**
-     * The address families for which the agent has enabled IP forwarding. Valid only for the system boot whose ID is
+     * The IP forwarding sysctls that the agent has enabled. Valid only for the system boot whose ID is
      * {@code boot}.
      */
     private record ForwardingState(String boot, Set<String> families) {}
@@ -103,10 +105,25 @@ public final class HostSettingsStore {
         }
     }
 
+    /** Returns why the agent could not install its packet filter, and the consequence; empty if it could. */
+    public Optional<String> filterError() throws IOException {
+        return directory
+                .readIfExists(NodeDataFileName.FILTER_ERROR, FilterError.class)
+                .map(FilterError::message);
+    }
+
+    void saveFilterError(String message) throws IOException {
+        if (message.isEmpty()) {
+            directory.delete(NodeDataFileName.FILTER_ERROR);
+        } else {
+            directory.write(NodeDataFileName.FILTER_ERROR, new FilterError(message));
+        }
+    }
+
     ForwardingConfigurator.StateStore forwarding() {
         return new ForwardingConfigurator.StateStore() {
             @Override
-            public Set<String> enabledFamilies() throws IOException {
+            public Set<String> load() throws IOException {
                 try {
                     ForwardingState saved = directory.read(NodeDataFileName.FORWARDING, ForwardingState.class);
                     return saved.boot().equals(boot()) ? saved.families() : Set.of();
@@ -116,8 +133,8 @@ public final class HostSettingsStore {
             }
 
             @Override
-            public void enabledFamilies(Set<String> families) throws IOException {
-                directory.write(NodeDataFileName.FORWARDING, new ForwardingState(boot(), Set.copyOf(families)));
+            public void save(Set<String> sysctls) throws IOException {
+                directory.write(NodeDataFileName.FORWARDING, new ForwardingState(boot(), Set.copyOf(sysctls)));
             }
         };
     }

@@ -1,7 +1,10 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.firewall.DropStatistics;
 import io.wgfabric.agent.firewall.FirewallConflictDetector;
+import io.wgfabric.agent.firewall.NftablesFirewall;
+import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalSubnets;
@@ -46,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param exit the exit node in use, or null if the host uses its own default route
  * @param warnings one line for each problem found on this host
+ * @param denied the connections that the access policy has recently denied on this node
  */
 public record LocalNodeStatus(
         ClusterId cluster,
@@ -59,7 +63,8 @@ public record LocalNodeStatus(
         boolean up,
         List<PeerStatus> peers,
         @Nullable ExitNodeStatus exit,
-        List<String> warnings) {
+        List<String> warnings,
+        List<DropStatistics.DeniedConnection> denied) {
     private static final int PING_CONCURRENCY = 32;
     private static final double NANOS_PER_MILLI = 1_000_000.0;
 
@@ -132,7 +137,8 @@ public record LocalNodeStatus(
                         .map(member -> peer(member, netmap, actual))
                         .toList(),
                 exit(store, netmap, actual),
-                collectWarnings(store, netmap, identity, interfaceName));
+                collectWarnings(store, netmap, identity, interfaceName),
+                new PacketFilter(new NftablesFirewall(), interfaceName).drops().recentlyDenied());
     }
 
     private static List<String> collectWarnings(
@@ -140,6 +146,7 @@ public record LocalNodeStatus(
             throws IOException {
         List<String> messages = new ArrayList<>(warnings(netmap, interfaceName, LocalSubnets.attached()));
         store.hostSettings().quarantineReason().ifPresent(reason -> messages.add("tunnels are down: " + reason));
+        store.hostSettings().filterError().ifPresent(messages::add);
         findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
         firewallConflicts(netmap, identity).stream()
                 .filter(conflict -> conflict.hook() == FirewallConflictDetector.Hook.FORWARD)
@@ -236,7 +243,8 @@ public record LocalNodeStatus(
                     up,
                     results,
                     exit,
-                    warnings);
+                    warnings,
+                    denied);
         } finally {
             executor.shutdownNow();
         }

@@ -2,6 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.ChangedPeerTracker.PeerSubset;
 import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PeerPathChangeNotifier;
@@ -33,6 +34,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
@@ -52,8 +54,14 @@ final class ReconcileLoop {
         /** Sets the listener that runs when the firewall changes. */
         void onChange(Runnable listener);
 
-        /** Enforces the access policy in the packet filter. Returns why it could not, or an empty string. */
-        String applyPacketFilter(Netmap netmap, Member self);
+        /** Rereads the host's interfaces and settings, on which the other methods depend. */
+        void observe();
+
+        /** Isolates the overlay and enforces the access policy. */
+        PacketFilterStatus applyPacketFilter(Netmap netmap, Member self) throws IOException;
+
+        /** Returns the number of packets that the packet filter has dropped. Thread-safe. */
+        Map<DropReason, Long> droppedPackets();
 
         /** Prevents overlay traffic from leaving through non-WireGuard interfaces. */
         void applyLeakGuard(RouteConfig routeConfig);
@@ -199,7 +207,10 @@ final class ReconcileLoop {
             Pass pass = observe(netmap, self, subset);
             DesiredWireGuardState desired = desiredState(pass);
             ReconcilePlan plan = plan(pass, desired);
-            apply(pass, desired, plan);
+            if (!apply(pass, desired, plan)) {
+                reporter.report(ReconcileStatus.withoutTunnels(netmap.stateVersion(), pass.now()), false);
+                return ReconcileScheduler.RESYNC_INTERVAL;
+            }
             boolean progressed = report(pass, plan);
             return scheduleNext(pass, plan, progressed);
         } catch (NetworkConfigException | IOException e) {
@@ -221,6 +232,7 @@ final class ReconcileLoop {
         if (pass.isFull()) {
             InterfaceSnapshot observed = new InterfaceSnapshot(netmap, pass.actual(), pass.now());
             snapshot = observed;
+            host.observe();
             handleRoaming(observed);
         }
         return pass;
@@ -336,7 +348,8 @@ final class ReconcileLoop {
      *
      * <ol>
      *   <li>Remove the devices that are no longer allowed, while the packet filter still has rules for them.
-     *   <li>Update the packet filter, so that no packet from a new peer arrives before its rules are in place.
+     *   <li>Update the packet filter, so that no packet from a new peer arrives before its rules are in place. If
+     *       the access policy cannot be enforced, delete the interfaces and stop.
      *   <li>For a new interface, install the leak guard and the routing rules. It receives packets immediately, and the
      *       replies would otherwise leave unencrypted.
      *   <li>Change the interfaces and their peers.
@@ -344,8 +357,10 @@ final class ReconcileLoop {
      *       unencrypted.
      *   <li>Retry stalled handshakes, add devices, and configure forwarding, DNS and firewall exceptions.
      * </ol>
+     *
+     * @return false if the interfaces were deleted
      */
-    private void apply(Pass pass, DesiredWireGuardState desired, ReconcilePlan plan) throws IOException {
+    private boolean apply(Pass pass, DesiredWireGuardState desired, ReconcilePlan plan) throws IOException {
         Netmap netmap = pass.netmap();
         Member self = pass.self();
         ObservedWireGuardState actual = pass.actual();
@@ -355,13 +370,22 @@ final class ReconcileLoop {
             }
             gateway.removeStalePeers(netmap, self);
         }
-        reporter.setUnfilteredReason(host.applyPacketFilter(netmap, self));
+        PacketFilterStatus filter = host.applyPacketFilter(netmap, self);
+        reporter.setFilterStatus(filter);
+        if (filter.blocksTunnel()) {
+            tunnel.tearDown();
+            gateway.tearDown();
+            if (pass.isFull()) {
+                applyLeakGuardAndRoutes(routeConfig(pass, desired));
+            }
+            return false;
+        }
         if (!pass.isFull()) {
             tunnel.apply(plan.changes());
             host.updateNames(netmap);
-            return;
+            return true;
         }
-        RouteConfig routeConfig = routing.create(netmap, self, desired, networks.physicalNetworks(), client.managers());
+        RouteConfig routeConfig = routeConfig(pass, desired);
         if (actual.main().publicKey() == null) {
             applyLeakGuardAndRoutes(routeConfig);
         }
@@ -377,6 +401,11 @@ final class ReconcileLoop {
         tunnel.apply(handshakes.retry(desired, actual, tunnel::read, pass.now()));
         gateway.reconcile(netmap, self, desired.mtu(), networks);
         host.reconcile(netmap, self, networks.hasHostInterface());
+        return true;
+    }
+
+    private RouteConfig routeConfig(Pass pass, DesiredWireGuardState desired) {
+        return routing.create(pass.netmap(), pass.self(), desired, networks.physicalNetworks(), client.managers());
     }
 
     /** Configures routing so that overlay traffic uses only the tunnels. A failure is logged once, not thrown. */

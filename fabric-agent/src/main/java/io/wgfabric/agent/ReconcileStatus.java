@@ -32,6 +32,11 @@ record ReconcileStatus(
                 time);
     }
 
+    /** Returns the new status after a reconcile pass that kept the tunnels down. */
+    static ReconcileStatus withoutTunnels(StateVersion version, Instant time) {
+        return new ReconcileStatus(version, version, List.of(), PeerStats.NONE, time);
+    }
+
     boolean hasSameProgress(ReconcileStatus previous) {
         return applied.equals(previous.applied)
                 && converged.equals(previous.converged)

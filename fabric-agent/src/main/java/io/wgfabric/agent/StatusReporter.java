@@ -75,7 +75,7 @@ final class StatusReporter {
     // This field and the next are written only by the reconcile thread.
     private volatile ReconcileStatus status = ReconcileStatus.NONE;
 
-    private volatile String unfilteredReason = "";
+    private volatile PacketFilterStatus filterStatus = PacketFilterStatus.ACTIVE;
 
     // Written only by the reporter thread.
     private volatile @Nullable Instant lastContact;
@@ -90,6 +90,7 @@ final class StatusReporter {
 
     private HeartbeatResponse.@Nullable MonitoringAssignment duty;
 
+    private boolean reportExitSubnets;
     private boolean warnedUnreachable;
     private boolean heartbeatScheduled;
 
@@ -167,9 +168,8 @@ final class StatusReporter {
         });
     }
 
-    /** Records why the access policy is not fully enforced. An empty string means that it is fully enforced. */
-    void setUnfilteredReason(String reason) {
-        unfilteredReason = reason;
+    void setFilterStatus(PacketFilterStatus current) {
+        filterStatus = current;
     }
 
     /** Logs a single warning when no manager is reachable. Ignores brief outages, such as a failover. */
@@ -280,7 +280,8 @@ final class StatusReporter {
     private Heartbeat buildHeartbeat(
             ReconcileStatus current, Heartbeat.@Nullable TrafficStats traffic, @Nullable List<TunnelStatus> pairs) {
         VerifiedNetmap verified = receiver.verified();
-        String reason = unfilteredReason;
+        PacketFilterStatus filter = filterStatus;
+        String reason = filter.error();
         return new Heartbeat(
                 current.applied().epoch(),
                 current.applied().revision(),
@@ -288,7 +289,7 @@ final class StatusReporter {
                         ? current.converged().revision()
                         : Revision.ZERO,
                 BuildVersion.text(),
-                backend.get(),
+                filter.blocksTunnel() ? Heartbeat.NO_TUNNEL : backend.get(),
                 current.stats().livePeers(),
                 traffic,
                 renewer.caGeneration(),
@@ -300,7 +301,12 @@ final class StatusReporter {
                 duty == null
                         ? null
                         : new Heartbeat.ForwardingReport(
-                                SubnetReachabilityChecker.unreachable(duty.networks()), gateway.report()));
+                                SubnetReachabilityChecker.unreachable(duty.networks()), gateway.report()),
+                reportExitSubnets
+                        ? filter.exitSubnets().stream()
+                                .limit(Heartbeat.MAX_EXIT_SUBNETS)
+                                .toList()
+                        : null);
     }
 
     private void scheduleHeartbeat(Duration delay) {
@@ -333,6 +339,7 @@ final class StatusReporter {
         HeartbeatResponse response =
                 JsonRecordCodec.readResponse(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
         duty = response.duty();
+        reportExitSubnets = Boolean.TRUE.equals(response.reportExitSubnets());
         gateway.setDialTargets(duty == null ? List.of() : duty.calls());
         endpoints.onObserved(manager, response.seen());
         return Boolean.TRUE.equals(response.rest());

@@ -381,7 +381,7 @@ class DesiredTunnelStateFactoryTest {
                 new Config(false, netmap.pools(), prefixes("0.0.0.0/0", "192.168.3.0/24"), List.of()),
                 DesiredTunnelStateFactory.forwarding(netmap, router));
         assertEquals(
-                new Config(false, netmap.pools(), List.of(), List.of()),
+                new Config(false, netmap.pools(), List.of(), prefixes("192.168.3.0/24")),
                 DesiredTunnelStateFactory.forwarding(netmap, peer));
     }
 }

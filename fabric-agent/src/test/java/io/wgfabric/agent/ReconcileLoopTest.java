@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.agent.system.AgentClock;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.wireguard.FakeWireGuardBackend;
@@ -37,6 +38,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.locks.Condition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,6 +59,7 @@ class ReconcileLoopTest {
     private final List<String> effects = new ArrayList<>();
     private Duration elapsed = Duration.ZERO;
     private boolean tunnelFails;
+    private PacketFilterStatus filterStatus = PacketFilterStatus.ACTIVE;
     private LocalNodeStore store;
     private Agent agent;
 
@@ -111,6 +114,15 @@ class ReconcileLoopTest {
         assertEquals(FIRST_PASS, runPass());
         runPass();
         assertEquals(new Revision(2), agent.convergedRevision());
+    }
+
+    @Test
+    void keepsTunnelDownUntilPolicyCanBeEnforced() throws InterruptedException {
+        filterStatus = new PacketFilterStatus("nft is not installed", true, List.of());
+        assertEquals(List.of("packet filter", "tear down", "leak guard", "routes"), runPass());
+
+        filterStatus = PacketFilterStatus.ACTIVE;
+        assertEquals(FIRST_PASS, runPass());
     }
 
     @Test
@@ -203,9 +215,17 @@ class ReconcileLoopTest {
         }
 
         @Override
-        public String applyPacketFilter(Netmap netmap, Member self) {
+        public void observe() {}
+
+        @Override
+        public Map<DropReason, Long> droppedPackets() {
+            return Map.of();
+        }
+
+        @Override
+        public PacketFilterStatus applyPacketFilter(Netmap netmap, Member self) {
             effects.add("packet filter");
-            return "";
+            return filterStatus;
         }
 
         @Override

@@ -178,6 +178,12 @@ final class PeerCommand {
                     out.append(" routes " + join(exit.carries(), " and ") + "\n");
                 }
             }
+            if (!status.denied().isEmpty()) {
+                out.append("\nRecently denied by the access policy:\n");
+                status.denied()
+                        .forEach(denied -> out.append(
+                                "  " + denied.port() + " from " + denied.from() + " to " + denied.to() + "\n"));
+            }
             for (String warning : status.warnings()) {
                 out.append("\nWARNING: ").append(warning).append('\n');
             }

@@ -117,7 +117,8 @@ class IpamCommandTest {
                 true,
                 List.of(),
                 null,
-                List.of("the cluster's pool overlaps"));
+                List.of("the cluster's pool overlaps"),
+                List.of());
 
         assertTrue(PeerCommand.StatusCommand.format(status, Instant.EPOCH)
                 .endsWith("\nWARNING: the cluster's pool overlaps\n"));

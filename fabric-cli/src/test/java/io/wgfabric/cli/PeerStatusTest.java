@@ -53,6 +53,7 @@ class PeerStatusTest {
                 true,
                 List.of(peers),
                 exit,
+                List.of(),
                 List.of());
     }
 

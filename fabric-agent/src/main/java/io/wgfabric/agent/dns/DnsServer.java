@@ -4,6 +4,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.core.access.ClusterServices;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import java.io.DataInputStream;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DnsServer implements AutoCloseable {
     /** The DNS port of every agent. Port 53 is left to the host's own programs where possible. */
-    public static final int PORT = 51_818;
+    public static final int PORT = ClusterServices.DNS_PORT;
 
     /** The maximum size of a query or UDP response, chosen to fit the minimum IPv6 MTU. */
     static final int MAX_BYTES = 1_232;

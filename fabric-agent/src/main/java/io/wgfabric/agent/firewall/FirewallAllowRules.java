@@ -153,7 +153,7 @@ public final class FirewallAllowRules {
         List<String> tailscale = new ArrayList<>();
         for (String name : interfaces) {
             if (forwards) {
-                docker.add("-o " + name + " -m conntrack --ctstate RELATED,ESTABLISHED " + RULE_MARKER + " -j ACCEPT");
+                docker.add("-o " + name + ' ' + RULE_MARKER + " -j ACCEPT");
                 docker.add("-i " + name + ' ' + RULE_MARKER + " -j ACCEPT");
             }
         }

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Maintains the agent's own nftables tables on this host. Other programs flush the ruleset when they load theirs, so
  * the tables are verified after every ruleset change. Each table is replaced atomically. Not thread-safe, except
- * {@link #onChange}.
+ * {@link #onChange} and {@link #list}.
  */
 public final class NftablesFirewall {
     private static final Logger LOGGER = System.getLogger(NftablesFirewall.class.getName());
@@ -30,9 +30,6 @@ public final class NftablesFirewall {
     private final SystemEventMonitor monitor;
     private final NftablesFlushProtection flushGuard;
     private final Map<String, TableState> tables = new HashMap<>();
-    /** The nftables tables to watch for removal by other programs. */
-    private final Set<String> monitoredTables = new TreeSet<>();
-
     private final Set<String> loggedErrors = new TreeSet<>();
     private volatile Runnable listener = () -> {};
 
@@ -69,30 +66,29 @@ public final class NftablesFirewall {
         return changeCount.get();
     }
 
-    /** Returns a table as listed by nft, or an empty string if it does not exist. */
-    String read(String table) {
-        return isInstalled() ? runner.run(NFT, "list", "table", "inet", table).text() : "";
+    /** Returns the numeric output of {@code nft list}, or an empty string if the object does not exist. */
+    String list(String object) {
+        return isInstalled() ? runner.run(NFT, "-n", "list " + object).text() : "";
     }
 
     /**
      * Installs an nftables table with the given rules. Restores the table if it was removed. While this process runs,
      * the rules stay active without interruption.
      *
-     * @param rules the table body; at least one rule must end with {@code drop}
+     * @param rules the table body
      * @return the reason why the rules are not active; empty on success
      */
     String apply(String table, String rules) {
         var unused = changeCount();
-        monitoredTables.add(table);
-        String error = applyUnmonitored(table, rules);
+
+        String error = ensureLoaded(table, rules);
         if (error.isEmpty()) {
             flushGuard.protect(table, rules);
         }
         return error;
     }
 
-    /** Installs an nftables table without watching for its deletion. Its rules may be missing for a minute. */
-    String applyUnmonitored(String table, String rules) {
+    private String ensureLoaded(String table, String rules) {
         if (!isInstalled()) {
             return "nft is not installed (package nftables)";
         }
@@ -105,12 +101,12 @@ public final class NftablesFirewall {
             if (last.changeCount() == currentCount && now - last.checkedNanos() < RECHECK_INTERVAL_NANOS) {
                 return last.error();
             }
-            present = read(table).contains(marker);
+            present = list("chain inet " + table + " revision").contains(marker);
             if (last.error().isEmpty() && !present) {
                 LOGGER.log(Level.WARNING, "Another program removed the agent's nftables rules; restoring them");
             }
         }
-        String error = present ? "" : load(table, rules.replaceFirst(" drop\n", " drop comment \"" + marker + "\"\n"));
+        String error = present ? "" : load(table, rules + "  chain revision { return comment \"" + marker + "\"; }\n");
         tables.put(table, new TableState(rules, error, currentCount, now));
         return error;
     }
@@ -133,11 +129,11 @@ public final class NftablesFirewall {
     void delete(String table) {
         tables.remove(table);
         flushGuard.delete(table);
-        monitoredTables.remove(table);
-        if (monitoredTables.isEmpty()) {
+
+        if (tables.isEmpty()) {
             monitor.stop();
         }
-        if (!read(table).isEmpty()) {
+        if (isInstalled()) {
             runner.run(NFT, "delete", "table", "inet", table);
         }
     }

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class NftablesFlushProtection {
     private static final Logger LOGGER = System.getLogger(NftablesFlushProtection.class.getName());
     private static final String COPY_SUFFIX = "_held";
+    private static final Pattern PRIORITY = Pattern.compile(" priority (-?\\d+)");
 
     private final ProcessRunner runner;
     private final Map<String, String> copies = new HashMap<>();
@@ -39,9 +41,14 @@ final class NftablesFlushProtection {
             // dropping traffic that they allow.
             String copy = "table inet " + table + COPY_SUFFIX;
             send("delete " + copy);
-            send(copy + " { flags owner; " + rules.replace("\n", "; ") + "}");
+            send(copy + " { flags owner; " + afterOriginal(rules).replace("\n", "; ") + "}");
             copies.put(table, rules);
         }
+    }
+
+    /** Moves the chains behind those of the original table, so that only the original counts dropped packets. */
+    private static String afterOriginal(String rules) {
+        return PRIORITY.matcher(rules).replaceAll(match -> " priority " + (Integer.parseInt(match.group(1)) + 1));
     }
 
     void delete(String table) {

@@ -1,21 +1,22 @@
 package io.wgfabric.agent.firewall;
 
+import static io.wgfabric.agent.firewall.NftablesTable.anyOf;
+import static io.wgfabric.agent.firewall.NftablesTable.quoted;
+
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.firewall.NftablesTable.Chain;
 import io.wgfabric.agent.wireguard.RouteConfig;
-import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drops overlay-bound packets that would leave this host through a non-overlay interface. {@code PolicyRoutingRules}
- * routes them into the overlay, but another VPN can insert its routes first and would receive them until the agent
- * repairs the routing. Does nothing if nft is not installed. Not thread-safe.
+ * Drops packets with overlay addresses on non-overlay interfaces. Inbound, such a source address is forged. Outbound,
+ * {@code PolicyRoutingRules} routes them into the overlay, but another VPN can insert its routes first and would receive
+ * them until the agent repairs the routing. Underlay addresses that lie in a pool are exempt. Does nothing if nft is not
+ * installed. Not thread-safe.
  */
 public final class OverlayTrafficLeakGuard {
     private static final String TABLE_PREFIX = "wgfabric_out_";
@@ -42,7 +43,7 @@ public final class OverlayTrafficLeakGuard {
         String rules = renderRules(config);
         if (!rules.isEmpty()) {
             removed = false;
-            var unused = firewall.applyUnmonitored(table, rules);
+            var unused = firewall.apply(table, rules);
         } else if (!removed) {
             removed = true;
             firewall.delete(table);
@@ -54,36 +55,27 @@ public final class OverlayTrafficLeakGuard {
         if (config.pools(true).isEmpty() && config.pools(false).isEmpty()) {
             return "";
         }
-        StringBuilder rules = new StringBuilder(512);
-        rules.append("  chain leaving {\n    type filter hook postrouting priority filter; policy accept;\n");
-        List<String> quotedNames =
-                interfaces.stream().map(name -> '"' + name + '"').toList();
-        appendAccept(rules, "oifname", quotedNames);
-        appendAccept(rules, "oifname", List.of("\"lo\""));
-        appendAccept(rules, "udp sport", config.wireGuardPorts());
-        appendAccept(rules, "tcp sport", config.apiPorts());
+        NftablesTable rules = new NftablesTable();
+        Chain inbound = rules.hook("prerouting", PacketFilterRenderer.BEFORE_NAT + 10);
+        addRules(rules, inbound, config, "iifname", "dport", "saddr");
+        addRules(rules, rules.hook("postrouting", 0), config, "oifname", "sport", "daddr");
+        return rules.render();
+    }
+
+    private void addRules(
+            NftablesTable rules, Chain chain, RouteConfig config, String link, String localPort, String remoteAddress) {
+        List<Prefix> managers = config.managers().stream()
+                .map(manager -> manager.address().toPrefix())
+                .filter(manager -> config.pools().stream().anyMatch(manager::overlaps))
+                .toList();
+        chain.add(anyOf(link, quoted(interfaces)), "accept")
+                .add(link + " \"lo\" accept")
+                .add(anyOf("udp " + localPort, config.wireGuardPorts()), "accept")
+                .add(anyOf("tcp " + localPort, config.apiPorts()), "accept")
+                .add(rules.in(remoteAddress, managers), "accept");
         for (boolean v4 : new boolean[] {true, false}) {
-            String daddr = v4 ? "ip daddr" : "ip6 daddr";
-            Set<Address> managers = config.managers().stream()
-                    .map(Endpoint::address)
-                    .filter(address -> address.isV4() == v4)
-                    .collect(Collectors.toCollection(TreeSet::new));
-            appendAccept(rules, daddr, managers);
-            appendAccept(rules, daddr, Prefix.outermost(config.attachedSubnetsInPools(v4)));
-            if (!config.pools(v4).isEmpty()) {
-                rules.append("    " + daddr + nftSet(config.pools(v4)) + " drop\n");
-            }
+            chain.add(rules.in(remoteAddress, config.attachedSubnetsInPools(v4)), "accept")
+                    .add(rules.in(remoteAddress, config.pools(v4)), "drop");
         }
-        return rules.append("  }\n").toString();
-    }
-
-    private static void appendAccept(StringBuilder rules, String selector, Collection<?> values) {
-        if (!values.isEmpty()) {
-            rules.append("    ").append(selector).append(nftSet(values)).append(" accept\n");
-        }
-    }
-
-    private static String nftSet(Collection<?> values) {
-        return values.stream().map(Object::toString).collect(Collectors.joining(", ", " { ", " }"));
     }
 }

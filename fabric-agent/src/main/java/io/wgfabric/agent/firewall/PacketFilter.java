@@ -1,85 +1,94 @@
 package io.wgfabric.agent.firewall;
 
-import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.access.ClusterServices;
 import io.wgfabric.core.access.FilterRule;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the access policy with nftables by dropping inbound overlay packets that no rule allows. Filtering happens
- * before DNAT, so it also covers ports that a container engine publishes. Replies to outbound flows are accepted. All
- * other packets are checked individually, so removing a rule also cuts established flows. Not thread-safe.
+ * Separates the overlay from this host's other networks and enforces the access policy, with nftables.
+ *
+ * <p>The filter is installed even if there is no policy. This also keeps connection tracking active, so that a later
+ * policy knows which side opened each connection. Every packet is checked, so removing a rule cuts established
+ * connections. Not thread-safe, except {@link #drops}.
  */
 public final class PacketFilter {
     /** The prefix of the nftables table name. The interface name is appended because a host may run several nodes. */
     private static final String TABLE_PREFIX = "wgfabric_";
 
     private final NftablesFirewall firewall;
+    private final String interfaceName;
     private final String table;
-    private final String interfaces;
-    private final boolean hasInterfaces;
-    private @Nullable Config applied;
+    private final DropStatistics drops;
+
+    private @Nullable Config config;
+    private HostInterfaces host = HostInterfaces.NONE;
     private String rules = "";
-    private boolean removed;
 
     /**
-     * The inbound traffic that the packet filter allows.
+     * The destinations that a node serves, and who may connect to them.
      *
-     * @param localSubnets the subnets and devices behind this node, excluding the internet
-     * @param relayedPrefixes the addresses and subnets of other nodes to which this node only relays; the destination
-     *     node filters them
-     * @param tcpServicePorts the TCP ports of this node's cluster services
-     * @param udpServicePorts the UDP ports for dead-path signals and DNS
-     * @param gatewayAddresses this node's gateway addresses, to which devices send DNS queries
-     * @param serviceSources the only sources allowed to use cluster services and echo requests; null for all nodes
+     * @param addresses this node's overlay addresses
+     * @param gatewayAddresses the addresses that all gateways share; empty unless this node is a gateway
+     * @param devices the addresses of the devices; empty unless this node is a gateway
+     * @param policy null if all nodes and approved subnets may connect
      */
     public record Config(
-            List<FilterRule> rules,
-            List<Address> addresses,
-            List<Prefix> localSubnets,
-            List<Prefix> relayedPrefixes,
-            Set<Integer> tcpServicePorts,
-            Set<Integer> udpServicePorts,
-            List<Address> gatewayAddresses,
-            @Nullable List<Prefix> serviceSources) {}
+            List<Prefix> addresses,
+            List<Prefix> gatewayAddresses,
+            List<Prefix> devices,
+            ForwardingConfigurator.Config forwarding,
+            @Nullable Policy policy) {
+        List<Prefix> pools() {
+            return forwarding.pools();
+        }
 
-    public PacketFilter(NftablesFirewall firewall, String interfaceName, Set<String> names) {
+        List<Prefix> ownAddresses() {
+            return Stream.concat(addresses.stream(), gatewayAddresses.stream()).toList();
+        }
+
+        /** Returns the addresses of all nodes and approved subnets. */
+        List<Prefix> overlayPrefixes() {
+            return Stream.concat(forwarding.remotePrefixes().stream(), forwarding.sites().stream())
+                    .toList();
+        }
+    }
+
+    /** The part of the access policy that one node enforces. */
+    public record Policy(List<FilterRule> rules, ClusterServices services) {}
+
+    /** @param interfaceName the name of the node's main interface */
+    public PacketFilter(NftablesFirewall firewall, String interfaceName) {
         this.firewall = firewall;
+        this.interfaceName = interfaceName;
         table = TABLE_PREFIX + interfaceName;
-        hasInterfaces = !names.isEmpty();
-        interfaces =
-                names.stream().sorted().map(name -> '"' + name + '"').collect(Collectors.joining(", ", "{ ", " }"));
+        drops = new DropStatistics(firewall, table);
     }
 
     /**
      * Installs the filter rules, or restores them if another program has removed them.
      *
-     * @param config the configuration, which should be the same instance while unchanged; null to allow all traffic
-     * @return the reason why the filter is not enforced; empty if it is
+     * @return the reason why the rules are not active; empty if they are
      */
-    @SuppressWarnings("ReferenceEquality")
-    public String apply(@Nullable Config config) {
-        if (!hasInterfaces) {
-            return config == null
-                    ? ""
-                    : "the agent has no network interface to filter; your application must enforce the access policy";
+    public String apply(Config newConfig, HostInterfaces newHost) {
+        String previous = rules;
+        if (!newConfig.equals(config) || !newHost.equals(host)) {
+            rules = PacketFilterRenderer.render(interfaceName, newConfig, newHost);
+            config = newConfig;
+            host = newHost;
         }
-        if (config == null) {
-            if (!removed) {
-                firewall.delete(table);
-                applied = null;
-                removed = true;
-            }
-            return "";
-        }
-        if (config != applied) {
-            rules = PacketFilterRenderer.render(config, interfaces);
-            applied = config;
-        }
-        removed = false;
-        return firewall.apply(table, rules);
+        return previous.isEmpty() || previous.equals(rules)
+                ? firewall.apply(table, rules)
+                : drops.preserveAcross(() -> firewall.apply(table, rules));
+    }
+
+    public void remove() {
+        firewall.delete(table);
+    }
+
+    public DropStatistics drops() {
+        return drops;
     }
 }

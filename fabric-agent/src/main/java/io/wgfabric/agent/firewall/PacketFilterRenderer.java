@@ -1,269 +1,204 @@
 package io.wgfabric.agent.firewall;
 
-import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.PortRange;
-import io.wgfabric.api.net.PortRange.Protocol;
+import static io.wgfabric.agent.firewall.NftablesTable.anyOf;
+import static io.wgfabric.agent.firewall.NftablesTable.quoted;
+import static io.wgfabric.agent.firewall.NftablesTable.set;
+import static io.wgfabric.agent.firewall.PolicyChainRenderer.Direction.REPLY;
+import static io.wgfabric.agent.firewall.PolicyChainRenderer.Direction.REQUEST;
+
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.firewall.NftablesTable.Chain;
+import io.wgfabric.agent.firewall.NftablesTable.Match;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.access.TrafficSourceOrDestination;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Renders the nftables table of a {@link PacketFilter}. Packets are dispatched by port through a verdict map and then
- * matched against that port's source set, so the per-packet cost barely grows with the number of rules unless their
- * port ranges overlap. Each instance renders once.
+ * Renders the nftables table of a {@link PacketFilter}. It decides which packets may enter and leave the overlay, and
+ * passes them to the access policy ({@link PolicyChainRenderer}). The policy sees packets before destination NAT and
+ * after source NAT, so with the addresses and ports that they have in the tunnel.
  */
 final class PacketFilterRenderer {
-    /** The nftables rules that allow pings. Java pings TCP port 7 when it cannot use ICMP. */
-    private static final String ECHO_RULES = """
-                icmp type echo-request accept
-                icmpv6 type echo-request accept
-                tcp dport 7 accept
-            """;
+    /** The hook priority after connection tracking (-200) and before destination NAT (-100). */
+    static final int BEFORE_NAT = -150;
 
-    private final Map<List<Prefix>, String> sets = new LinkedHashMap<>();
+    /** The hook priority after source NAT (100). */
+    private static final int AFTER_NAT = 110;
 
-    /** Maps each set of allowed source prefixes to the name of its nftables chain. */
-    private final Map<Set<Prefix>, String> chainsBySources = new HashMap<>();
+    /** Matches packets that did not arrive on the interface that leads to their source (RFC 3704 section 2.2). */
+    private static final String ON_WRONG_INTERFACE = "fib saddr . iif oif missing ";
 
-    private final StringBuilder definitions = new StringBuilder();
-    private final StringBuilder chains = new StringBuilder();
+    private static final String CHECK_REQUEST = "goto check_request";
+    private static final String CHECK_REPLY = "goto check_reply";
+    private static final String DROP_DENIED = DropReason.POLICY.verdict();
+    private static final String DROP_EXTERNAL = DropReason.EXTERNAL.verdict();
+    private static final String DROP_UNROUTED = DropReason.UNROUTED.verdict();
 
-    private PacketFilterRenderer() {}
+    private final NftablesTable table = new NftablesTable();
+    private final PacketFilter.Config config;
+    private final HostInterfaces host;
 
-    /**
-     * Returns the body of the packet filter's nftables table. {@code interfaces} is an nftables set of the interface
-     * names to filter.
-     */
-    static String render(PacketFilter.Config config, String interfaces) {
-        return new PacketFilterRenderer().renderTable(config, interfaces);
-    }
+    /** The nftables set of the overlay interfaces. */
+    private final String overlay;
 
-    private String renderTable(PacketFilter.Config config, String interfaces) {
-        StringBuilder localChain = clusterServiceRules(config);
-        Map<List<Prefix>, List<FilterRule>> rulesByDestination = new LinkedHashMap<>();
-        List<FilterRule> localRules = new ArrayList<>();
-        for (FilterRule rule : config.rules()) {
-            List<Prefix> destinations = rule.to();
-            (destinations == null
-                            ? localRules
-                            : rulesByDestination.computeIfAbsent(destinations, networks -> new ArrayList<>()))
-                    .add(rule);
-        }
-        appendPolicyRules(localChain, localRules);
-        StringBuilder subnetChain = new StringBuilder();
-        rulesByDestination.forEach((destinations, rules) -> {
-            String name = "behind" + chains.length();
-            destinationMatches(destinations).forEach(match -> subnetChain.append(match + " jump " + name + "\n"));
-            StringBuilder chain = new StringBuilder();
-            appendPolicyRules(chain, rules);
-            addChain(name, chain);
-        });
-        List<Prefix> gatewayAddresses =
-                config.gatewayAddresses().stream().map(Address::toPrefix).toList();
-        List<Prefix> localAddresses = Stream.concat(
-                        config.addresses().stream().map(Address::toPrefix), gatewayAddresses.stream())
+    /** The quoted name of the overlay interface to which devices connect. */
+    private final String deviceInterface;
+
+    /** The destinations on this node and in its subnets. */
+    private final List<Prefix> local;
+
+    private PacketFilterRenderer(String interfaceName, PacketFilter.Config config, HostInterfaces host) {
+        this.config = config;
+        this.host = host;
+        overlay = set(quoted(WireGuardBackendFactory.allInterfaces(interfaceName)));
+        deviceInterface = '"' + WireGuardBackendFactory.deviceInterface(interfaceName) + '"';
+        local = Stream.concat(config.ownAddresses().stream(), config.forwarding().sites().stream())
                 .toList();
-        StringBuilder prerouting = baseChain("prerouting", interfaces);
-        matchDestination(prerouting, gatewayAddresses, "meta l4proto { tcp, udp } th dport 53 accept");
-        matchDestination(prerouting, localAddresses, "goto itself");
-        matchDestination(prerouting, config.localSubnets(), "goto behind");
-        matchDestination(prerouting, config.relayedPrefixes(), "accept");
-        prerouting.append("    goto behind\n");
-        if (!config.relayedPrefixes().isEmpty()) {
-            // A hub may have an address in another node's subnet. Prerouting accepted such packets only for relaying,
-            // so drop them on input.
-            StringBuilder input = baseChain("input", interfaces);
-            matchDestination(input, localAddresses, "accept");
-            matchDestination(input, config.localSubnets(), "accept");
-            matchDestination(input, config.relayedPrefixes(), "drop");
-            addChain("staying", input);
+    }
+
+    /** Returns the body of the table for the node whose main interface has the given name. */
+    static String render(String interfaceName, PacketFilter.Config config, HostInterfaces host) {
+        return new PacketFilterRenderer(interfaceName, config, host).render();
+    }
+
+    private String render() {
+        DropStatistics.addDropChains(table);
+        new PolicyChainRenderer(table, config, REQUEST).render();
+        new PolicyChainRenderer(table, config, REPLY).render();
+        table.chain("check_request").add("jump " + REQUEST.policyChain()).add(DROP_DENIED);
+        table.chain("check_reply").add("jump " + REPLY.policyChain()).add(DROP_DENIED);
+
+        table.hook("prerouting", BEFORE_NAT)
+                .add("iifname " + overlay + " goto " + fromOverlay().name())
+                .add("iifname \"lo\" accept")
+                .add(
+                        from(config.forwarding().sites()),
+                        to(config.forwarding().remotePrefixes()),
+                        ON_WRONG_INTERFACE + DROP_EXTERNAL)
+                .add(to(config.ownAddresses()), "goto " + toOwnAddress().name());
+        table.hook("input", BEFORE_NAT)
+                .add("iifname " + overlay + " goto " + deliver().name());
+        table.hook("forward", BEFORE_NAT)
+                .add("iifname " + overlay + " oifname != " + overlay + " goto "
+                        + leaveOverlay().name())
+                .add("iifname != " + overlay + " oifname " + overlay + " goto "
+                        + enterOverlay().name());
+        table.hook("postrouting", AFTER_NAT)
+                .add("ct state related accept")
+                .add("oifname " + overlay + " goto " + toOverlay().name())
+                .add(
+                        from(config.ownAddresses()),
+                        to(config.forwarding().sites()),
+                        "oifname != \"lo\" ct direction reply " + CHECK_REPLY);
+        return table.render();
+    }
+
+    /** Handles packets that arrive through a tunnel. WireGuard has verified their source address. */
+    private Chain fromOverlay() {
+        Chain chain = table.chain("from_overlay")
+                .add("ct state related accept")
+                .add("iifname " + deviceInterface + " ct direction reply " + CHECK_REPLY);
+        if (config.forwarding().relays()) {
+            chain.add(table.notIn("daddr", local), to(config.overlayPrefixes()), "goto " + relay().name());
         }
-        addChain("itself", localChain.append("    drop\n"));
-        addChain("behind", subnetChain.append("    drop\n"));
-        addChain("arriving", prerouting);
-        return definitions.append(chains).toString();
-    }
-
-    /** Returns the rules that accept cluster-internal traffic regardless of the access policy. */
-    private StringBuilder clusterServiceRules(PacketFilter.Config config) {
-        StringBuilder rules = new StringBuilder(ECHO_RULES);
-        rules.append("    udp dport " + anonymousSet(new TreeSet<>(config.udpServicePorts())) + " accept\n");
-        if (!config.tcpServicePorts().isEmpty()) {
-            rules.append("    tcp dport " + anonymousSet(config.tcpServicePorts()) + " accept\n");
-        }
-        List<Prefix> sources = config.serviceSources();
-        if (sources == null) {
-            return rules;
-        }
-        addChain("fabric", rules);
-        StringBuilder jumps = new StringBuilder();
-        match(jumps, "saddr", sources, "jump fabric");
-        return jumps;
-    }
-
-    /** Returns the first lines of an nftables base chain. They accept non-overlay, reply and related packets. */
-    private static StringBuilder baseChain(String name, String interfaces) {
-        return new StringBuilder("    type filter hook " + name + " priority mangle; policy accept;\n    iifname != "
-                + interfaces + " accept\n    ct direction reply accept\n    ct state related accept\n");
-    }
-
-    private void addChain(String name, StringBuilder rules) {
-        chains.append("  chain ").append(name).append(" {\n").append(rules).append("  }\n");
-    }
-
-    private void matchDestination(StringBuilder rules, List<Prefix> networks, String verdict) {
-        match(rules, "daddr", networks, verdict);
-    }
-
-    private void match(StringBuilder rules, String field, List<Prefix> networks, String verdict) {
-        for (boolean v4 : new boolean[] {true, false}) {
-            String set = namedSet(networks, v4);
-            if (!set.isEmpty()) {
-                rules.append("    " + family(v4) + " " + field + " " + set + " " + verdict + "\n");
-            }
-        }
-    }
-
-    /** Returns the nftables matches for the destinations. A /0 means the internet, without private networks. */
-    private List<String> destinationMatches(List<Prefix> destinations) {
-        List<String> matches = new ArrayList<>();
-        List<Prefix> specific =
-                destinations.stream().filter(network -> network.length() > 0).toList();
-        for (boolean v4 : new boolean[] {true, false}) {
-            String daddr = "    " + family(v4) + " daddr ";
-            String subnets = namedSet(specific, v4);
-            if (!subnets.isEmpty()) {
-                matches.add(daddr + subnets);
-            }
-            if (destinations.stream().anyMatch(network -> network.length() == 0 && network.isV4() == v4)) {
-                matches.add(daddr + "!= " + namedSet(TrafficSourceOrDestination.NON_INTERNET_PREFIXES, v4));
-            }
-        }
-        return matches;
-    }
-
-    /** Appends nftables accept rules for the access policy. They match sources and ports, but not destinations. */
-    private void appendPolicyRules(StringBuilder chain, List<FilterRule> rules) {
-        appendAccept(chain, sources(rules, rule -> rule.ports() == null), "", "");
-        Map<PortRange, Set<Prefix>> byPorts = new HashMap<>();
-        for (FilterRule rule : rules) {
-            for (PortRange ports : rule.ports() == null ? List.<PortRange>of() : rule.ports()) {
-                byPorts.computeIfAbsent(ports, key -> new TreeSet<>()).addAll(rule.from());
-            }
-        }
-        for (Protocol protocol : Protocol.values()) {
-            List<PortRange> ranges = byPorts.keySet().stream()
-                    .filter(ports -> ports.protocol() == protocol)
-                    .sorted(Comparator.comparing(PortRange::first).thenComparing(PortRange::last))
-                    .toList();
-            Set<PortRange> overlapping = overlapping(ranges);
-            List<String> vmapEntries = new ArrayList<>();
-            for (PortRange ports : ranges) {
-                Set<Prefix> sources = byPorts.getOrDefault(ports, Set.of());
-                if (protocol == Protocol.ICMP) {
-                    appendAccept(chain, sources, " meta l4proto icmp", " meta l4proto ipv6-icmp");
-                } else if (ports.isAllPorts()) {
-                    String match = " meta l4proto " + protocol.text();
-                    appendAccept(chain, sources, match, match);
-                } else if (overlapping.contains(ports)) {
-                    String match = " " + protocol.text() + " dport " + range(ports);
-                    appendAccept(chain, sources, match, match);
-                } else {
-                    vmapEntries.add(range(ports) + " : jump " + sourceChain(sources));
-                }
-            }
-            if (!vmapEntries.isEmpty()) {
-                chain.append("    " + protocol.text() + " dport vmap " + anonymousSet(vmapEntries) + "\n");
-            }
-        }
-    }
-
-    private static Set<Prefix> sources(List<FilterRule> rules, Predicate<FilterRule> filter) {
-        return rules.stream()
-                .filter(filter)
-                .flatMap(rule -> rule.from().stream())
-                .collect(Collectors.toCollection(TreeSet::new));
-    }
-
-    /** Returns the port ranges that overlap another range. The input must be sorted by first port. */
-    private static Set<PortRange> overlapping(List<PortRange> sorted) {
-        Set<PortRange> overlapping = new HashSet<>();
-        PortRange widest = null;
-        for (PortRange ports : sorted) {
-            if (widest != null && ports.first() <= widest.last()) {
-                overlapping.add(widest);
-                overlapping.add(ports);
-            }
-            widest = widest == null || ports.last() > widest.last() ? ports : widest;
-        }
-        return overlapping;
-    }
-
-    private static String range(PortRange ports) {
-        return ports.first() == ports.last() ? "" + ports.first() : ports.first() + "-" + ports.last();
-    }
-
-    /** Returns the name of an nftables chain that accepts packets from the given sources, creating it if needed. */
-    private String sourceChain(Set<Prefix> sources) {
-        String name = chainsBySources.get(sources);
-        if (name == null) {
-            name = "from" + chainsBySources.size();
-            chainsBySources.put(sources, name);
-            StringBuilder rules = new StringBuilder();
-            appendAccept(rules, sources, "", "");
-            addChain(name, rules);
-        }
-        return name;
-    }
-
-    private void appendAccept(StringBuilder chain, Set<Prefix> sources, String extraV4, String extraV6) {
-        for (boolean v4 : new boolean[] {true, false}) {
-            String set = namedSet(sources, v4);
-            if (!set.isEmpty()) {
-                chain.append("    " + family(v4) + " saddr " + set + (v4 ? extraV4 : extraV6) + " accept\n");
-            }
-        }
-    }
-
-    private static String family(boolean v4) {
-        return v4 ? "ip" : "ip6";
-    }
-
-    private static String anonymousSet(Collection<?> elements) {
-        return elements.stream().map(Object::toString).collect(Collectors.joining(", ", "{ ", " }"));
+        return chain.add("ct direction reply accept")
+                .add(to(local), CHECK_REQUEST)
+                .add(toInternet(), CHECK_REQUEST)
+                .add(DROP_UNROUTED);
     }
 
     /**
-     * Returns a reference to an nftables set of these prefixes. The set is defined on first use. The result is empty if
-     * there are no prefixes of this address family.
+     * Handles packets between two other nodes. A connection can move to this relay at any time, so connection tracking
+     * cannot tell which side opened it. A packet therefore passes if it is a valid request or a plausible reply.
      */
-    private String namedSet(Collection<Prefix> prefixes, boolean v4) {
-        List<Prefix> elements = Prefix.outermost(
-                prefixes.stream().filter(prefix -> prefix.isV4() == v4).toList());
-        if (elements.isEmpty()) {
-            return "";
-        }
-        String name = sets.get(elements);
-        if (name == null) {
-            name = "addresses" + sets.size();
-            sets.put(elements, name);
-            definitions.append("  set ").append(name).append(" {\n    type ");
-            definitions.append(v4 ? "ipv4_addr" : "ipv6_addr").append("; flags interval;\n    elements = ");
-            definitions.append(anonymousSet(elements)).append("\n  }\n");
-        }
-        return "@" + name;
+    private Chain relay() {
+        return table.chain("relay")
+                .add("jump " + REQUEST.policyChain())
+                .add("tcp flags & (syn | ack) == syn " + DROP_DENIED)
+                .add(CHECK_REPLY);
+    }
+
+    /** Handles packets for this node's overlay addresses that did not arrive through a tunnel. */
+    private Chain toOwnAddress() {
+        Chain chain = table.chain("to_own_address")
+                .add(from(config.forwarding().sites()), "ct direction reply accept")
+                .add(from(config.forwarding().sites()), CHECK_REQUEST);
+        quoted(host.containers()).forEach(pattern -> chain.add("iifname " + pattern + " accept"));
+        return chain.add(DROP_EXTERNAL);
+    }
+
+    /**
+     * Handles packets from a tunnel once they are routed to this host or one of its networks. Drops those that were
+     * accepted only for relaying or for the internet, such as packets to an exit node's own public address.
+     */
+    private Chain deliver() {
+        return acceptResponses(table.chain("deliver"))
+                .add("ct status dnat accept")
+                .add(to(local), "accept")
+                .add(DROP_UNROUTED);
+    }
+
+    private Chain leaveOverlay() {
+        return table.chain("leave_overlay").add(toInternet(), "accept").add("goto deliver");
+    }
+
+    /** Handles packets that this host forwards into a tunnel. {@link #toOverlay} checks them again after NAT. */
+    private Chain enterOverlay() {
+        return acceptResponses(table.chain("enter_overlay"))
+                .add(from(config.forwarding().sites()), "accept")
+                .add("ct status dnat accept")
+                .add(
+                        from(config.forwarding().remotePrefixes()),
+                        table.notIn("saddr", host.containerSubnets()),
+                        DROP_EXTERNAL)
+                .add(to(config.overlayPrefixes()), "meta iiftype != ether " + DROP_EXTERNAL)
+                .add(anyOf("iifname", quoted(host.external())), to(config.overlayPrefixes()), DROP_EXTERNAL);
+    }
+
+    /**
+     * Handles packets that leave through a tunnel. A container's packets pass if the host has masqueraded them, and
+     * count as the node's own. Replies are checked too, or a server could keep sending after its rule is removed.
+     */
+    private Chain toOverlay() {
+        return table.chain("to_overlay")
+                // Do not count the kernel's own router solicitations.
+                .add("ip6 daddr ff02::/16 drop")
+                .add(from(local), "ct direction reply " + CHECK_REPLY)
+                .add(table.notIn("saddr", config.overlayPrefixes()), "ct direction reply " + CHECK_REPLY)
+                .add("ct direction reply accept")
+                .add(
+                        table.notIn("saddr", config.overlayPrefixes()),
+                        "jump " + requirePortForward().name())
+                .add("oifname " + deviceInterface + " " + CHECK_REQUEST);
+    }
+
+    /** Drops packets unless the host's administrator has forwarded their port with destination NAT. */
+    private Chain requirePortForward() {
+        return table.chain("require_port_forward").add("ct status dnat return").add(DROP_EXTERNAL);
+    }
+
+    private static Chain acceptResponses(Chain chain) {
+        return chain.add("ct direction reply accept").add("ct state related accept");
+    }
+
+    /** Matches the public addresses that this node serves as an exit node, which exclude its own networks. */
+    private Match toInternet() {
+        List<Prefix> excluded = Stream.of(
+                        TrafficSourceOrDestination.NON_INTERNET_PREFIXES,
+                        config.overlayPrefixes(),
+                        host.publicSubnets())
+                .flatMap(List::stream)
+                .toList();
+        return v4 ->
+                config.forwarding().isExit(v4) ? table.notIn("daddr", excluded).render(v4) : null;
+    }
+
+    private Match from(List<Prefix> prefixes) {
+        return table.in("saddr", prefixes);
+    }
+
+    private Match to(List<Prefix> prefixes) {
+        return table.in("daddr", prefixes);
     }
 }

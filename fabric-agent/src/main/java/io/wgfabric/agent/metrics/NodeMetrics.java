@@ -1,10 +1,12 @@
 package io.wgfabric.agent.metrics;
 
+import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.TunnelStatus;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param traffic the bytes exchanged with peers since the agent started
  * @param rotations the number of main key changes
  * @param streams the number of watch streams opened
+ * @param drops the number of packets that the packet filter has dropped
  */
 public record NodeMetrics(
         String version,
@@ -31,6 +34,7 @@ public record NodeMetrics(
         long rejectedNetmaps,
         long rotations,
         long streams,
+        Map<DropReason, Long> drops,
         Instant now) {
     /** Returns the metrics as newline-terminated lines. The number of lines is independent of the mesh size. */
     public String text() {
@@ -44,6 +48,14 @@ public record NodeMetrics(
         appendPeerMetrics(out);
         out.counter("received_bytes_total", "Total bytes received from peers over WireGuard", traffic.received());
         out.counter("sent_bytes_total", "Total bytes sent to peers over WireGuard", traffic.sent());
+        out.header(
+                "dropped_packets_total",
+                "counter",
+                "Total packets dropped by the packet filter, by reason: policy (no rule allows them),"
+                        + " external (sent from outside the overlay) or unrouted (this node does not serve the destination)");
+        for (DropReason reason : DropReason.values()) {
+            out.sample("dropped_packets_total{reason=\"" + reason.label() + "\"}", drops.getOrDefault(reason, 0L));
+        }
         out.gauge("netmap_epoch", "Cluster epoch, which increases with each disaster recovery", applied.epoch());
         long revision = applied.revision().number();
         out.gauge("netmap_revision", "Revision of the network configuration that this node has applied", revision);

@@ -1,6 +1,7 @@
 package io.wgfabric.agent.paths;
 
 import io.wgfabric.api.net.Address;
+import io.wgfabric.core.access.ClusterServices;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerPathChangeNotifier implements AutoCloseable {
     /** The UDP port for path change notifications, bound only to this node's overlay address. */
-    public static final int PORT = 51_819;
+    public static final int PORT = ClusterServices.PATH_SIGNAL_PORT;
 
     private static final Logger LOGGER = System.getLogger(PeerPathChangeNotifier.class.getName());
     private static final byte LEAVE = 1;

@@ -27,7 +27,6 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,7 +42,7 @@ class PacketFilterPropertyTest {
 
     private static final long SEED = Long.getLong("filters.seed", 30);
     private static final int[] PORTS = {22, 80, 443, 5432, 7443, 8080};
-    private static final int SERVICE_PORT = 7443;
+
     private static final int ATTEMPTS = 20;
     private static final Prefix SUBNET = Prefix.parse("10.3.1.0/24");
     private static final List<Address> SOURCES = addresses("10.99.0.2", "10.98.1.1", "10.98.1.2", "10.98.2.1");
@@ -67,11 +66,10 @@ class PacketFilterPropertyTest {
 
     private static boolean isAllowed(List<FilterRule> rules, Address from, Address to, int port) {
         PortRange target = PortRange.parse("tcp/" + port);
-        return (port == SERVICE_PORT && !SUBNET.contains(to))
-                || rules.stream()
-                        .anyMatch(rule -> (rule.to() != null) == SUBNET.contains(to)
-                                && rule.from().stream().anyMatch(prefix -> prefix.contains(from))
-                                && (rule.ports() == null || target.isCoveredBy(rule.ports())));
+        return rules.stream()
+                .anyMatch(rule -> (rule.to() != null) == SUBNET.contains(to)
+                        && rule.from().stream().anyMatch(prefix -> prefix.contains(from))
+                        && (rule.ports() == null || target.isCoveredBy(rule.ports())));
     }
 
     @Test
@@ -93,7 +91,7 @@ class PacketFilterPropertyTest {
                 client.run("ping", "-q", "-c", "1", "-I", source.toString(), server.underlay.toString());
             }
             NftablesFirewall firewall = new NftablesFirewall(new ProcessRunner(server.prefix()));
-            PacketFilter filter = new PacketFilter(firewall, "eth0", Set.of("eth0"));
+            PacketFilter filter = new PacketFilter(firewall, "eth0");
             Process prober = ConnectionProber.start(client);
             try (BufferedReader responses = prober.inputReader(StandardCharsets.US_ASCII);
                     Writer requests = prober.outputWriter(StandardCharsets.US_ASCII)) {
@@ -103,16 +101,8 @@ class PacketFilterPropertyTest {
                         rules.add(randomRule(random));
                     }
                     List<Address> own = List.of(server.underlay);
-                    var config = new PacketFilter.Config(
-                            rules,
-                            own,
-                            List.of(SUBNET),
-                            List.of(),
-                            Set.of(SERVICE_PORT),
-                            Set.of(51_819),
-                            List.of(),
-                            null);
-                    assertEquals("", filter.apply(config));
+                    var config = PacketFilterTest.config(own, List.of(SUBNET), rules);
+                    assertEquals("", filter.apply(config, HostInterfaces.NONE));
                     StringBuilder request = new StringBuilder();
                     StringBuilder expected = new StringBuilder();
                     for (Address from : SOURCES) {

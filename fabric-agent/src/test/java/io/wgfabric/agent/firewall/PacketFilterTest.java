@@ -5,20 +5,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.backend.WireGuardTestbed;
 import io.wgfabric.agent.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.access.ClusterServices;
 import io.wgfabric.core.access.FilterRule;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
-import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -41,9 +42,20 @@ class PacketFilterTest {
     }
 
     private static PacketFilter.Config config(Node node, FilterRule... rules) {
-        List<Address> own = List.of(node.v4, node.v6);
+        return config(List.of(node.v4, node.v6), node.subnets, List.of(rules));
+    }
+
+    static PacketFilter.Config config(List<Address> own, List<Prefix> subnets, @Nullable List<FilterRule> rules) {
+        return config(
+                own,
+                new ForwardingConfigurator.Config(false, POOLS, subnets, List.of()),
+                rules == null ? null : new PacketFilter.Policy(rules, new ClusterServices(List.of(), List.of())));
+    }
+
+    private static PacketFilter.Config config(
+            List<Address> own, ForwardingConfigurator.Config forwarding, PacketFilter.@Nullable Policy policy) {
         return new PacketFilter.Config(
-                List.of(rules), own, node.subnets, POOLS, Set.of(7443), Set.of(51_819), List.of(), null);
+                own.stream().map(Address::toPrefix).toList(), List.of(), List.of(), forwarding, policy);
     }
 
     private static FilterRule allowFrom(Node node, String... ports) {
@@ -67,8 +79,7 @@ class PacketFilterTest {
     }
 
     private static PacketFilter filter(Node node, NftablesFirewall firewall) {
-        return new PacketFilter(
-                firewall, node.interfaceName, WireGuardBackendFactory.interfaceNames(node.interfaceName));
+        return new PacketFilter(firewall, node.interfaceName);
     }
 
     @Test
@@ -81,14 +92,19 @@ class PacketFilterTest {
         testbed.converge();
         NftablesFirewall firewall = firewall(db);
         PacketFilter filter = filter(db, firewall);
-        assertEquals("", filter.apply(config(db, allowFrom(web, "tcp/5432", "tcp/8000-8010", "tcp/8005-8020"))));
+        assertEquals(
+                "",
+                filter.apply(
+                        config(db, allowFrom(web, "tcp/5432", "tcp/8000-8010", "tcp/8005-8020")), HostInterfaces.NONE));
 
         for (Address address : List.of(db.v4, db.v6)) {
             assertTrue(canReach(web, address, 5432), "an allowed port should be reachable");
             assertTrue(canReach(web, address, 8020), "the last port of a range should be reachable");
             assertFalse(canReach(web, address, 22), "a port without a rule should be blocked");
             assertFalse(canReach(laptop, address, 5432), "a source without a rule should be blocked");
-            assertTrue(canReach(laptop, address, 7443), "the cluster service port should always be reachable");
+            assertTrue(
+                    canReach(laptop, address, ClusterServices.ECHO_PORT),
+                    "the cluster service port should always be reachable");
             assertEquals(0, laptop.countLostPings(1, address), "path probes should always be allowed");
         }
         for (Address address : List.of(laptop.v4, laptop.v6)) {
@@ -98,7 +114,7 @@ class PacketFilterTest {
 
         FilterRule printer = new FilterRule(List.of(web.v4.toPrefix()), db.subnets, List.of(PortRange.parse("icmp")));
         PacketFilter.Config config = config(db, allowFrom(web, "tcp/5432"), printer);
-        filter.apply(config);
+        filter.apply(config, HostInterfaces.NONE);
         assertEquals(1, laptop.countLostPings(1, PRINTER));
         WireGuardTestbed.PingStream blockedPing = laptop.startPing(PRINTER);
         for (int i = 0; i < 20; i++) {
@@ -106,14 +122,14 @@ class PacketFilterTest {
             assertFalse(
                     db.run("nft", "list", "tables").isEmpty(),
                     "the process-owned table should survive a ruleset flush");
-            filter.apply(config);
+            filter.apply(config, HostInterfaces.NONE);
         }
         WireGuardTestbed.PingStats blockedStats = blockedPing.stop();
         assertTrue(blockedStats.sent() > 20 && blockedStats.lost() >= blockedStats.sent() - 1, blockedStats::toString);
         assertFalse(canReach(laptop, db.v4, 22));
         WireGuardTestbed.PingStream flow = web.startPing(PRINTER);
         await().until(() -> Files.size(flow.log()) > 500);
-        filter.apply(config(db, allowFrom(web, "tcp/5432")));
+        filter.apply(config(db, allowFrom(web, "tcp/5432")), HostInterfaces.NONE);
         long logSize = Files.size(flow.log());
         assertEquals(1, laptop.countLostPings(1, PRINTER), "the ping should time out, which takes one second");
         assertTrue(Files.size(flow.log()) < logSize + 500, "removing a rule should cut its established flows");
@@ -127,20 +143,44 @@ class PacketFilterTest {
         assertFalse(canReach(web, db.v4, 8080), "the filter should match the port before DNAT");
         assertTrue(canReach(web, db.v4, 5432));
 
-        filter.apply(new PacketFilter.Config(
-                List.of(), List.of(db.v4), List.of(), db.subnets, Set.of(), Set.of(51_819), List.of(), null));
+        filter.apply(
+                config(List.of(db.v4), new ForwardingConfigurator.Config(true, POOLS, List.of(), db.subnets), null),
+                HostInterfaces.NONE);
         assertFalse(canReach(laptop, PRINTER, 22), "a relay's own address in a relayed subnet should be blocked");
 
         List<Prefix> hub = List.of(web.v4.toPrefix(), web.v6.toPrefix());
-        filter.apply(new PacketFilter.Config(
-                List.of(), List.of(db.v4, db.v6), List.of(), List.of(), Set.of(), Set.of(51_819), List.of(), hub));
+        var tenant = new ClusterServices(config.addresses(), hub);
+        filter.apply(
+                config(List.of(db.v4, db.v6), config.forwarding(), new PacketFilter.Policy(List.of(), tenant)),
+                HostInterfaces.NONE);
         for (Address address : List.of(db.v4, db.v6)) {
             assertEquals(0, web.countLostPings(1, address), "path probes from the hub should be allowed");
             assertEquals(1, laptop.countLostPings(1, address), "pings from another tenant should be blocked");
         }
 
-        filter.apply(null);
-        assertTrue(canReach(laptop, db.v4, 22), "all traffic should be allowed without a policy");
+        filter.apply(config(List.of(db.v4), List.of(), null), HostInterfaces.NONE);
+        await("all traffic is allowed without a policy").until(() -> canReach(laptop, db.v4, 22));
+        firewall.release();
+    }
+
+    @Test
+    void countsEachDroppedPacketOnceAcrossRuleChanges() {
+        Node client = testbed.add("a");
+        Node server = testbed.add("b");
+        testbed.converge();
+        NftablesFirewall firewall = firewall(server);
+        PacketFilter filter = filter(server, firewall);
+        var denied = new DropStatistics.DeniedConnection(client.v6, server.v6, PortRange.parse("udp/514"));
+
+        for (String allowedPort : List.of("tcp/80", "tcp/81", "tcp/82")) {
+            filter.apply(config(server, allowFrom(client, allowedPort)), HostInterfaces.NONE);
+            client.run("bash", "-c", "echo >/dev/udp/" + server.v6 + "/514");
+            await().until(() -> filter.drops().recentlyDenied().equals(List.of(denied)));
+        }
+
+        assertEquals(
+                Map.of(DropReason.POLICY, 3L, DropReason.EXTERNAL, 0L, DropReason.UNROUTED, 0L),
+                filter.drops().totals());
         firewall.release();
     }
 
@@ -161,8 +201,11 @@ class PacketFilterTest {
                         random.nextInt(9) == 0 ? null : List.of(ports));
             }
             NftablesFirewall firewall = firewall(node);
-            assertEquals("", filter(node, firewall).apply(config(node, rules)));
+            assertEquals("", filter(node, firewall).apply(config(node, rules), HostInterfaces.NONE));
+            await("the copy that survives a flush")
+                    .until(() -> node.run("nft", "list", "tables").contains("_held"));
             firewall.release();
+            await().until(() -> !node.run("nft", "list", "tables").contains("_held"));
         }
     }
 
@@ -179,15 +222,15 @@ class PacketFilterTest {
         firewall.release();
     }
 
-    /** Filter rules stay active after the agent stops. A restarted agent removes them if there is no policy. */
+    /** Filter rules stay active after the agent stops. Another process can remove them. */
     @Test
     void rulesSurviveAgentRestart() {
         Node node = testbed.add("a");
         NftablesFirewall first = firewall(node);
-        filter(node, first).apply(config(node));
+        filter(node, first).apply(config(node), HostInterfaces.NONE);
         first.release();
         assertTrue(node.run("nft", "list", "ruleset").contains("hook prerouting"));
-        filter(node, firewall(node)).apply(null);
+        filter(node, firewall(node)).remove();
         assertEquals("", node.run("nft", "list", "ruleset"));
     }
 }

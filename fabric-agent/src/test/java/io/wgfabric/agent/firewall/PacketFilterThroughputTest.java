@@ -9,7 +9,6 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.access.FilterRule;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -31,8 +30,7 @@ class PacketFilterThroughputTest {
             rules.add(new FilterRule(List.of(from), null, List.of(PortRange.parse("tcp/" + (10_000 + i)))));
         }
         rules.add(new FilterRule(List.of(client.underlay.toPrefix()), null, List.of(PortRange.parse("tcp/" + PORT))));
-        return new PacketFilter.Config(
-                rules, List.of(server.underlay), List.of(), List.of(), Set.of(), Set.of(51_819), List.of(), null);
+        return PacketFilterTest.config(List.of(server.underlay), List.of(), rules);
     }
 
     @Test
@@ -42,10 +40,14 @@ class PacketFilterThroughputTest {
             WireGuardTestbed.Node client = testbed.add("c");
             server.run("iperf3", "-s", "-D");
             NftablesFirewall firewall = new NftablesFirewall(new ProcessRunner(server.prefix()));
-            PacketFilter filter = new PacketFilter(firewall, "eth0", Set.of("eth0"));
+            PacketFilter filter = new PacketFilter(firewall, "eth0");
             for (int round = 0; round < 3; round++) {
                 for (int count : new int[] {0, 1, 10, 100, 1_000}) {
-                    assertEquals("", filter.apply(count == 0 ? null : config(server, client, count)));
+                    if (count == 0) {
+                        filter.remove();
+                    } else {
+                        assertEquals("", filter.apply(config(server, client, count), HostInterfaces.NONE));
+                    }
                     String text = client.run("iperf3", "-t", "2", "-c", server.underlay.toString());
                     Matcher received = RECEIVED.matcher(text);
                     System.out.printf("%4d rules  %s Gbit/s%n", count, received.find() ? received.group(1) : text);

@@ -5,6 +5,7 @@ import static io.wgfabric.agent.TestFixtures.testKey;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
@@ -35,6 +36,7 @@ class NodeMetricsTest {
                 1,
                 3,
                 5,
+                Map.of(DropReason.POLICY, 11L),
                 NOW);
     }
 
@@ -61,6 +63,9 @@ class NodeMetricsTest {
 
         assertEquals(
                 Map.ofEntries(
+                        Map.entry("dropped_packets_total{reason=\"policy\"}", "11"),
+                        Map.entry("dropped_packets_total{reason=\"external\"}", "0"),
+                        Map.entry("dropped_packets_total{reason=\"unrouted\"}", "0"),
                         Map.entry("info{version=\"0.1.0\",backend=\"kernel 6.1\"}", "1"),
                         Map.entry("quarantined", "0"),
                         Map.entry("peers{path=\"direct\"}", "2"),

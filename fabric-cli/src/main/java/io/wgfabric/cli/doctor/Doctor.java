@@ -162,6 +162,10 @@ final class Doctor {
             }
             if (identity.interfaceName() != null && node.netmapFile().read().isPresent()) {
                 int port = settings == null ? identity.mainPort() : settings.wireguardPort();
+                node.hostSettings()
+                        .filterError()
+                        .ifPresent(error -> add(DiagnosticResult.failed(
+                                "filter", error, "install nftables, and check that 'nft list ruleset' works")));
                 checkInterface(identity.interfaceName(), port, installation.startCommand());
                 checkRouting(node, identity, installation.startCommand());
             }

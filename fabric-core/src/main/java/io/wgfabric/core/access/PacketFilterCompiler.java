@@ -49,18 +49,13 @@ public final class PacketFilterCompiler {
         return filter;
     }
 
-    /**
-     * Returns the firewall allow rules for traffic to agentless WireGuard clients. Their gateway enforces the rules,
-     * which also cover the clients' subnets.
-     */
-    public List<FilterRule> compileForDevices(List<TrafficSourceOrDestination> devices, List<Prefix> subnetRoutes) {
+    /** Returns the firewall allow rules for traffic that a hub or gateway forwards to any node or these subnets. */
+    public List<FilterRule> compileForHub(List<Prefix> subnetRoutes) {
         List<FilterRule> filter = new ArrayList<>();
         for (int i = 0; i < rules.size(); i++) {
             AccessRule rule = rules.get(i);
             List<Prefix> targets = new ArrayList<>(matchingSubnets(rule.to(), subnetRoutes));
-            devices.stream()
-                    .filter(device -> device.matches(rule.to()))
-                    .forEach(device -> targets.addAll(device.prefixes()));
+            targets.addAll(addressesOf(rule.to()));
             if (!targets.isEmpty() && !sources(i).isEmpty()) {
                 filter.add(new FilterRule(sources(i), targets, rule.ports()));
             }
@@ -88,13 +83,17 @@ public final class PacketFilterCompiler {
                 ruleIndex, i -> resolveSources(rules.get(i).from()));
     }
 
+    private List<Prefix> addressesOf(List<PolicySelector> selectors) {
+        return selectors.contains(PolicySelector.ANY)
+                ? pools
+                : nodes.stream()
+                        .filter(node -> node.matches(selectors))
+                        .flatMap(node -> node.prefixes().stream())
+                        .toList();
+    }
+
     private List<Prefix> resolveSources(List<PolicySelector> from) {
-        TreeSet<Prefix> prefixes = new TreeSet<>();
-        if (from.contains(PolicySelector.ANY)) {
-            prefixes.addAll(pools);
-        } else {
-            nodes.stream().filter(node -> node.matches(from)).forEach(node -> prefixes.addAll(node.prefixes()));
-        }
+        TreeSet<Prefix> prefixes = new TreeSet<>(addressesOf(from));
         from.stream()
                 .filter(selector -> selector.kind() == Kind.NETWORK)
                 .forEach(selector -> prefixes.add(selector.prefix()));

@@ -219,7 +219,8 @@ public final class RouteFailoverPlanner {
 
     private boolean isSilent(Node node) {
         Duration limit = forwardingReport(node).isPresent() ? SILENT_AFTER : NodePresenceTracker.OFFLINE_AFTER;
-        return presence.silence(node.id()).compareTo(limit) >= 0;
+        return presence.silence(node.id()).compareTo(limit) >= 0
+                || presence.tunnelDownReason(node.id()).isPresent();
     }
 
     private List<NodeId> liveGateways() {

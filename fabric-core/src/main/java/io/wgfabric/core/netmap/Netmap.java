@@ -12,6 +12,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.KeyRotation;
@@ -24,12 +25,14 @@ import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.core.access.ClusterServices;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.access.PacketFilterCompiler;
 import io.wgfabric.core.access.TrafficSourceOrDestination;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.state.SigningKeyHandler;
+import io.wgfabric.core.state.TenantIsolationHandler;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -152,15 +155,35 @@ public record Netmap(
         PacketFilterCompiler filters = new PacketFilterCompiler(
                 rules, members.stream().map(Member::flowEndpoint).toList(), pools);
         List<FilterRule> filter = new ArrayList<>(filters.compile(self.flowEndpoint(), self.subnetRoutes()));
-        if (self.isGateway()) {
-            List<Member> devices = devices();
-            List<Prefix> routes = devices.stream()
-                    .flatMap(device -> device.subnetRoutes().stream())
-                    .toList();
-            filter.addAll(filters.compileForDevices(
-                    devices.stream().map(Member::flowEndpoint).toList(), routes));
+        if (self.isHub()) {
+            filter.addAll(filters.compileForHub(subnetsOfOthers(self)));
         }
         return Optional.of(filter);
+    }
+
+    /** Returns the subnets that are routed to nodes other than the given one, without default routes. */
+    public List<Prefix> subnetsOfOthers(Member self) {
+        Stream<Prefix> ofMembers = members.stream()
+                .filter(member -> !member.id().equals(self.id()))
+                .flatMap(member -> member.subnetRoutes().stream());
+        return Stream.concat(ofMembers, routesViaHubs().stream())
+                .filter(subnet -> subnet.length() > 0 && !self.subnetRoutes().contains(subnet))
+                .toList();
+    }
+
+    /** Returns which members may exchange the traffic that the access policy always allows. */
+    public ClusterServices clusterServices() {
+        return new ClusterServices(
+                addressesOf(member -> member.belongsToTenant() && !member.isInfrastructure()),
+                addressesOf(Member::isInfrastructure));
+    }
+
+    private List<Prefix> addressesOf(Predicate<Member> predicate) {
+        return members.stream()
+                .filter(predicate)
+                .flatMap(member -> member.addresses().stream())
+                .map(Address::toPrefix)
+                .toList();
     }
 
     /** Returns the members that run an agent. These members have tunnels to each other. */
@@ -319,7 +342,22 @@ public record Netmap(
             return routes == null ? List.of() : routes;
         }
 
-        private TrafficSourceOrDestination flowEndpoint() {
+        private boolean belongsToTenant() {
+            return tags != null && tags.stream().anyMatch(tag -> tag.startsWith(TenantIsolationHandler.TAG_PREFIX));
+        }
+
+        private boolean isInfrastructure() {
+            return isHub() || role == NodeRole.MGMT;
+        }
+
+        /** Returns the port of a manager's REST API, which the access policy always allows; empty for other nodes. */
+        public Optional<PortRange> apiPort() {
+            return Optional.ofNullable(api)
+                    .map(text -> PortRange.parse("tcp/" + text.substring(text.lastIndexOf(':') + 1)));
+        }
+
+        /** Returns the attributes of this member that the selectors of the access policy match. */
+        public TrafficSourceOrDestination flowEndpoint() {
             return TrafficSourceOrDestination.of(name, role, tags == null ? Set.of() : tags, addresses);
         }
 

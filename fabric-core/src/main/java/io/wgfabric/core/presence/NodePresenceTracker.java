@@ -238,7 +238,7 @@ public final class NodePresenceTracker {
     public Status status(NodeId node) {
         boolean seen = heartbeats.containsKey(node);
         Duration silence = silence(node);
-        if (silence.compareTo(OFFLINE_AFTER) >= 0) {
+        if (silence.compareTo(OFFLINE_AFTER) >= 0 || tunnelDownReason(node).isPresent()) {
             return Status.OFFLINE;
         }
         return seen && silence.compareTo(SUSPECT_AFTER) < 0 ? Status.ONLINE : Status.SUSPECT;
@@ -251,8 +251,14 @@ public final class NodePresenceTracker {
                 .isEmpty();
     }
 
+    /** Returns why a node keeps its tunnel down. Such a node is offline although it sends heartbeats. */
+    public Optional<String> tunnelDownReason(NodeId node) {
+        return last(node).flatMap(last -> last.heartbeat().tunnelDownReason());
+    }
+
+    /** Returns whether a node has stopped sending heartbeats. */
     public boolean isOffline(NodeId node) {
-        return status(node) == Status.OFFLINE;
+        return silence(node).compareTo(OFFLINE_AFTER) >= 0;
     }
 
     /**

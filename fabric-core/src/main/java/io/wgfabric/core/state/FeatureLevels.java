@@ -63,5 +63,8 @@ public final class FeatureLevels {
     /** The feature level that checks names and rights by what they grant. */
     public static final int STRICT_GRANTS = 11;
 
+    /** The feature level from which all managers accept an exit node's own subnets in its heartbeats. */
+    public static final int EXIT_SUBNETS = 11;
+
     private FeatureLevels() {}
 }

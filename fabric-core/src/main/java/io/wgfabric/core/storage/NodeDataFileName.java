@@ -23,7 +23,8 @@ public enum NodeDataFileName {
     FORWARDING("forwarding.json"),
     ADVERTISED_ROUTES("offered.json"),
     DNS("names.json"),
-    QUARANTINE("outside.json");
+    QUARANTINE("outside.json"),
+    FILTER_ERROR("filter-error.json");
 
     private final String fileName;
 

@@ -9,6 +9,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.TunnelStatus;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +29,10 @@ import org.jspecify.annotations.Nullable;
  * @param awaits the peers whose pending handshakes are all that prevents convergence on the applied revision; null or
  *     empty if something else prevents it or there are more than {@link #MAX_AWAITED}
  * @param pairs reports on tunnels that changed, plus a round-robin sample of all; null if not reported
- * @param open why the node allows more traffic than the access policy does; null if it enforces the policy
+ * @param open why the node has no packet filter; null if it has one
  * @param carrying null unless a manager requested it with {@link HeartbeatResponse.MonitoringAssignment}
+ * @param exitSubnets the public subnets of an exit node's host, which are not reachable through it as part of the
+ *     internet; null unless a manager requested them
  */
 public record Heartbeat(
         long epoch,
@@ -45,7 +48,8 @@ public record Heartbeat(
         @Nullable List<NodeId> awaits,
         @Nullable List<TunnelStatus> pairs,
         @Nullable String open,
-        @Nullable ForwardingReport carrying) {
+        @Nullable ForwardingReport carrying,
+        @Nullable List<Prefix> exitSubnets) {
     /**
      * The HTTP header that carries the unique ID of a running agent process. Each process chooses its own ID, which
      * lets managers detect cloned hosts.
@@ -55,11 +59,17 @@ public record Heartbeat(
     /** The {@link #backend} value of a node without a WireGuard interface. */
     public static final String NO_TUNNEL = "none";
 
+    /** The start of a {@link #tunnelDownReason}. */
+    public static final String TUNNEL_DOWN_PREFIX = "the tunnel is down because the access policy cannot be enforced: ";
+
     /** The maximum number of incomplete WireGuard handshakes that one heartbeat reports. */
     public static final int MAX_AWAITED = 64;
 
     /** The maximum number of per-tunnel status reports in one heartbeat. */
     public static final int MAX_PAIRS = 32;
+
+    /** The maximum number of {@link #exitSubnets}. */
+    public static final int MAX_EXIT_SUBNETS = 32;
 
     private static final int MAX_LENGTH = 64;
 
@@ -135,6 +145,10 @@ public record Heartbeat(
         require(
                 open == null || open.length() <= MAX_REASON_LENGTH,
                 "heartbeat field 'open' must be at most " + MAX_REASON_LENGTH + " characters");
+        require(
+                exitSubnets == null || exitSubnets.size() <= MAX_EXIT_SUBNETS,
+                "heartbeat field 'exitSubnets' must list at most " + MAX_EXIT_SUBNETS + " subnets");
+        exitSubnets = exitSubnets == null ? null : List.copyOf(exitSubnets);
         awaits = awaits == null ? null : List.copyOf(awaits);
         pairs = pairs == null ? null : List.copyOf(pairs);
     }
@@ -176,7 +190,7 @@ public record Heartbeat(
             @Nullable List<TunnelStatus> pairs) {
         this(
                 epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,
-                null, null);
+                null, null, null);
     }
 
     /** Returns a copy of this heartbeat without the per-tunnel status reports. */
@@ -184,8 +198,21 @@ public record Heartbeat(
         return pairs == null
                 ? this
                 : new Heartbeat(
-                        epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits,
-                        null, open, carrying);
+                        epoch,
+                        applied,
+                        settled,
+                        version,
+                        backend,
+                        peers,
+                        traffic,
+                        authority,
+                        digest,
+                        refused,
+                        awaits,
+                        null,
+                        open,
+                        carrying,
+                        exitSubnets);
     }
 
     /**
@@ -204,9 +231,27 @@ public record Heartbeat(
         return convergedWithOnline || isConvergedAt(target);
     }
 
+    /** Returns why the node keeps its tunnel down although its agent is running, or empty if it does not. */
+    public Optional<String> tunnelDownReason() {
+        return open != null && backend.equals(NO_TUNNEL) ? Optional.of(TUNNEL_DOWN_PREFIX + open) : Optional.empty();
+    }
+
     public Heartbeat withoutForwardingReport() {
         return new Heartbeat(
-                epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,
-                open, null);
+                epoch,
+                applied,
+                settled,
+                version,
+                backend,
+                peers,
+                traffic,
+                authority,
+                digest,
+                refused,
+                awaits,
+                pairs,
+                open,
+                null,
+                exitSubnets);
     }
 }

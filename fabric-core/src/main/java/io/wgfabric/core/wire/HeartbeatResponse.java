@@ -14,11 +14,13 @@ import org.jspecify.annotations.Nullable;
  * @param duty null unless the node takes part in failover
  * @param rest whether the node's watch stream now proves its liveness, so that it may skip unchanged heartbeats; null
  *     if the node did not request this
+ * @param reportExitSubnets true to request {@link Heartbeat#exitSubnets}, which older managers reject; otherwise null
  */
 public record HeartbeatResponse(
         @Nullable Endpoint seen,
         @Nullable MonitoringAssignment duty,
-        @Nullable Boolean rest) {
+        @Nullable Boolean rest,
+        @Nullable Boolean reportExitSubnets) {
     /**
      * A manager's instruction to a node to monitor routes for failover. The node then sends a heartbeat with a {@link
      * Heartbeat.ForwardingReport} every second.

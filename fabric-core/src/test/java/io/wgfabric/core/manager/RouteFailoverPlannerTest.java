@@ -108,7 +108,21 @@ class RouteFailoverPlannerTest {
                 .toList();
         var report = new Heartbeat.ForwardingReport(linkDown.contains(node) ? List.of(SITE) : List.of(), devices);
         return new Heartbeat(
-                1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, null, null, report);
+                1,
+                Revision.ZERO,
+                Revision.ZERO,
+                "1",
+                "test",
+                0,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                report,
+                null);
     }
 
     private void assertActiveRouter(NodeId router) {

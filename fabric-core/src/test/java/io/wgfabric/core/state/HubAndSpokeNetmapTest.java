@@ -112,7 +112,13 @@ class HubAndSpokeNetmapTest {
         assertEquals(
                 List.of(new FilterRule(List.of(node(4).addresses().get(0).toPrefix()), null, rule.ports())), filter(2));
         assertEquals(List.of(), filter(3));
-        assertEquals(List.of(), filter(1), "the hub compiles its own filter from the policy rules");
+        assertEquals(
+                List.of(new FilterRule(
+                        filter(2).get(0).from(),
+                        List.of(node(2).addresses().get(0).toPrefix()),
+                        rule.ports())),
+                filter(1),
+                "the hub must enforce the rule too");
     }
 
     private List<FilterRule> filter(long node) {

@@ -1,15 +1,12 @@
 package io.wgfabric.manager.rest;
 
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
-import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.FabricStateView;
-import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
-import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
@@ -17,7 +14,6 @@ import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.policy.PolicyVersion;
 import io.wgfabric.core.access.PolicyEvaluator;
 import io.wgfabric.core.access.TrafficSourceOrDestination;
-import io.wgfabric.core.wire.ApiResponses.PolicyExplanation;
 import io.wgfabric.core.wire.ApiResponses.PolicyImpact;
 import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
@@ -28,7 +24,6 @@ import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -185,47 +180,8 @@ final class AccessPolicyResource {
         } catch (IllegalArgumentException e) {
             throw invalid("invalid query parameter 'port': " + e.getMessage());
         }
-        support.respondToRead(exchange, read -> explain(read.view(), from, to, ports));
-    }
-
-    private PolicyExplanation explain(FabricStateView view, String from, String to, PortRange ports) {
-        TrafficSourceOrDestination source = resolveParty(view, from);
-        TrafficSourceOrDestination target = resolveParty(view, to);
-        AccessPolicy policy = activePolicy(view).orElse(null);
-        if (policy == null) {
-            return new PolicyExplanation(true, "no access policy is set, so all traffic is allowed", null);
-        }
-        OptionalInt rule = new PolicyEvaluator(policy, List.of()).firstMatchingRule(source, target, ports);
-        if (rule.isPresent()) {
-            int index = rule.getAsInt();
-            String reason =
-                    "rule " + (index + 1) + " allows it: " + policy.rules().get(index);
-            return new PolicyExplanation(true, reason, index + 1);
-        }
-        String warning = target.name() == null
-                ? ""
-                : view.node(target.name())
-                        .flatMap(this::unfilteredReason)
-                        .map(reason -> "; however, " + to + " does not enforce the policy: " + reason)
-                        .orElse("");
-        return new PolicyExplanation(false, "no rule allows " + ports + " from " + from + " to " + to + warning, null);
-    }
-
-    /** Parses a traffic source or destination: a node's name, ID or address, a subnet, or {@code internet}. */
-    private static TrafficSourceOrDestination resolveParty(FabricStateView view, String text) {
-        if (text.equals(PolicySelector.INTERNET.value())) {
-            return TrafficSourceOrDestination.of(Prefix.parse("0.0.0.0/0"));
-        }
-        try {
-            Address address = Address.parse(text);
-            return view.node(address)
-                    .map(TrafficSourceOrDestination::of)
-                    .orElseGet(() -> TrafficSourceOrDestination.of(address.toPrefix()));
-        } catch (IllegalArgumentException e) {
-            return text.indexOf('/') < 0
-                    ? TrafficSourceOrDestination.of(NodeResource.find(view, text))
-                    : TrafficSourceOrDestination.of(validated(() -> Prefix.parse(text)));
-        }
+        support.respondToRead(
+                exchange, read -> new ConnectionExplainer(read.view(), context.presence()).explain(from, to, ports));
     }
 
     private static String requiredParam(RestExchange exchange, String name) {

@@ -102,7 +102,10 @@ final class NodeInfoMapper {
                         : new NodeStatus(
                                 status, silentSince.plus(SUSPECT_AFTER), silenceMessage(presence, node), receivedBy);
             case OFFLINE ->
-                new NodeStatus(status, silentSince.plus(OFFLINE_AFTER), silenceMessage(presence, node), receivedBy);
+                presence.tunnelDownReason(node.id())
+                        .map(reason -> new NodeStatus(status, silentSince, reason, receivedBy))
+                        .orElseGet(() -> new NodeStatus(
+                                status, silentSince.plus(OFFLINE_AFTER), silenceMessage(presence, node), receivedBy));
         };
     }
 

@@ -23,6 +23,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.manager.RouteFailoverPlanner;
 import io.wgfabric.core.ratelimit.RateLimiter;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.core.wire.ApiRequests.PublishKeyRequest;
@@ -131,6 +132,7 @@ final class NodeResource {
         HeartbeatResponse.MonitoringAssignment duty = null;
         boolean idleRequested = exchange.booleanParam("rest");
         boolean idleGranted = false;
+        boolean reportExitSubnets = false;
         if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
             NodeId node = member.node().id();
             Heartbeat heartbeat = exchange.parseBody(Heartbeat.class);
@@ -148,11 +150,20 @@ final class NodeResource {
             if (member.node().isActive()) {
                 context.checkDrift(node, heartbeat, true);
             }
+            reportExitSubnets = member.node().routing().approved().stream().anyMatch(route -> route.length() == 0)
+                    && context.fabric()
+                            .view()
+                            .cluster()
+                            .filter(cluster -> cluster.level() >= FeatureLevels.EXIT_SUBNETS)
+                            .isPresent();
             // Subnet routers and gateways receive monitoring assignments only in heartbeat responses.
             idleGranted = broadcaster.onHeartbeat(
                     node, idleRequested && !RouteFailoverPlanner.mayNeedMonitoring(member.node()));
         }
-        exchange.sendJson(200, new HeartbeatResponse(observedEndpoint, duty, idleRequested ? idleGranted : null));
+        exchange.sendJson(
+                200,
+                new HeartbeatResponse(
+                        observedEndpoint, duty, idleRequested ? idleGranted : null, reportExitSubnets ? true : null));
     }
 
     void publishKey(RestExchange exchange) {

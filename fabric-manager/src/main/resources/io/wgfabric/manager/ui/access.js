@@ -85,7 +85,7 @@ export function mount(container, context) {
         editor.text.value = JSON.stringify(current.policy, null, 2);
       }
       render(policy,
-        ...tableSection("Unfiltered nodes", "These nodes do not enforce the policy and accept all traffic", ["Node", "Reason"],
+        ...tableSection("Unfiltered nodes", "These nodes cannot enforce the policy. Current agents keep their tunnel down; older ones accept all traffic", ["Node", "Reason"],
           current.unfiltered.map((node) => [node.name, node.why])),
         el("h2", {}, "Rules"),
         table("Traffic that no rule allows is denied", ["No.", "From", "To", "Ports"],

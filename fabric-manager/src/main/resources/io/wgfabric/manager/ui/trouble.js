@@ -17,10 +17,10 @@ function nodeIssues(node, cluster) {
     return issue(true, ["is a manager that is not participating in Raft. Start it, or remove it if its disk is lost."], "Remove");
   }
   if (node.device) return [];
+  if (node.open) return issue(true, [`has no packet filter: ${node.open}`], "Quarantine");
   if (node.status === "offline") return issue(true, ["went offline ", relativeTime(node.statusSince), ". Check its agent, or remove the node if it no longer exists."], "Remove");
   if (node.status === "suspect") return issue(false, ["is missing heartbeats"]);
   if (node.drift) return issue(true, [`has configuration drift: ${node.drift}`], "Quarantine");
-  if (node.open) return issue(true, [`is not enforcing the access policy: ${node.open}`], "Quarantine");
   return [];
 }
 

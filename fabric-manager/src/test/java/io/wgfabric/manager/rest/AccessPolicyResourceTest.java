@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
@@ -19,9 +20,10 @@ class AccessPolicyResourceTest extends ManagerTestBase {
     @Test
     void reportsNodeThatDoesNotEnforcePolicy() throws Exception {
         TestManager.JoinedNode node = manager.join("web-1");
+        manager.join("web-2");
         String error = "nft is not installed";
         Heartbeat heartbeat = new Heartbeat(
-                1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, null, error, null);
+                1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, null, error, null, null);
         manager.context.presence().recordHeartbeat(node.id(), "192.0.2.1", heartbeat);
         TestRestClient admin = manager.operatorClient();
         assertEquals("[]", unfiltered(admin), "no node should be reported while no policy is set");
@@ -31,9 +33,38 @@ class AccessPolicyResourceTest extends ManagerTestBase {
                 null)));
         assertTrue(unfiltered(admin).contains("nft is not installed"), unfiltered(admin));
         assertTrue(manager.operatorClient().send("GET", "/metrics").body().contains("fabric_nodes_unfiltered 1.0"));
-        String explanation = admin.send("GET", "/v1/policy/explain?from=web-1&to=web-1&port=tcp/22")
+        String explanation = admin.send("GET", "/v1/policy/explain?from=web-2&to=web-1&port=tcp/22")
                 .body();
         assertTrue(explanation.contains("does not enforce the policy: nft is not installed"), explanation);
+    }
+
+    @Test
+    void explainsMoreThanSingleRules() throws Exception {
+        manager.join("web-1");
+        manager.join("web-2");
+        manager.joinPending("web-3");
+        List<PolicySelector> all = List.of(PolicySelector.ANY);
+        manager.submit(new Command.SetPolicy(new AccessPolicy(
+                null,
+                List.of(
+                        new AccessRule(all, all, List.of(PortRange.parse("tcp/80"))),
+                        new AccessRule(
+                                all,
+                                List.of(PolicySelector.ANY, PolicySelector.INTERNET),
+                                List.of(PortRange.parse("tcp/81")))),
+                null)));
+
+        assertEquals("true: several rules together allow it", explain("web-2", "tcp/80-81"));
+        assertEquals("true: ping is always allowed, because the cluster itself uses it", explain("web-2", "icmp"));
+        assertEquals("false: web-3 is pending", explain("web-3", "tcp/80"));
+        assertEquals("false: no approved subnet route or exit node leads to internet", explain("internet", "tcp/81"));
+    }
+
+    private String explain(String to, String port) throws Exception {
+        var json = manager.operatorClient()
+                .send("GET", "/v1/policy/explain?from=web-1&to=" + to + "&port=" + port)
+                .json();
+        return json.path("open") + ": " + json.path("why").asString();
     }
 
     private static String unfiltered(TestRestClient admin) throws Exception {

@@ -10,6 +10,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.TunnelStatus;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
@@ -60,6 +61,7 @@ final class MetricsReferenceGenerator {
                         0,
                         0,
                         0,
+                        Map.of(),
                         time)
                 .text();
     }

@@ -97,7 +97,11 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
     /** Adds a host that is reachable only through the database node, and returns its addresses. */
     private List<Address> addHostBehindDb(String name, String v4, String v6Prefix) {
         network.addBehind(db.host(), name, v4).sh("ip addr add ${1}2/64 dev eth0 nodad", v6Prefix);
-        db.host().sh("set -- $2 $(ip -o route get $1); ip addr add ${1}1/64 dev $4 nodad", v4, v6Prefix);
+        db.host()
+                .sh(
+                        "set -- $2 $(ip -o route get $1); ip addr add ${1}1/128 dev $4 nodad;"
+                                + " ip route add ${1}2 dev $4",
+                        v4, v6Prefix);
         return List.of(Address.parse(v4), Address.parse(v6Prefix + "2"));
     }
 
@@ -111,7 +115,8 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
                 "all nodes to install their packet filter",
                 () -> nodes.stream()
                         .allMatch(node -> node.run("nft", "list", "table", "inet", "wgfabric_wgf0")
-                                .ok()));
+                                .out()
+                                .contains("dport")));
     }
 
     @Order(1)

@@ -66,7 +66,11 @@ final class ExitNodeTest extends NamespaceTestBase {
 
     ExitNodeTest() {
         super(2, "step", "result");
-        exitNode.host().sh("set -- $(ip -o route get $1); ip addr add 2001:db8:77::1/64 dev $3 nodad", WEB);
+        exitNode.host()
+                .sh(
+                        "set -- $(ip -o route get $1); ip addr add 2001:db8:77::1/128 dev $3 nodad;"
+                                + " ip route add 2001:db8:77::2 dev $3",
+                        WEB);
         web.sh("ip addr add $1/64 dev eth0 nodad; ip route replace default via 2001:db8:77::1", WEB_V6);
         web.nft(SOURCE_COUNTERS.formatted("169.254.2.1", "2001:db8:77::1"));
         network.addAddress(host, Address.parse("2001:db8:1::1"));

@@ -34,6 +34,7 @@ public abstract class NamespaceTestBase {
     protected final FabricCluster cluster;
     protected final NamespaceNetwork network;
     protected final MarkdownTable table;
+    private final boolean hasTable;
     private int hostCount;
 
     protected NamespaceTestBase(int managers, String... headings) {
@@ -44,11 +45,12 @@ public abstract class NamespaceTestBase {
         this.cluster = cluster;
         network = cluster.network();
         table = new MarkdownTable(headings);
+        hasTable = headings.length > 0;
     }
 
     @AfterAll
     final void tearDown() {
-        System.out.println(table + "Logs: " + cluster.logDirectory());
+        System.out.println((hasTable ? table : "") + "Logs: " + cluster.logDirectory());
         cluster.close();
     }
 

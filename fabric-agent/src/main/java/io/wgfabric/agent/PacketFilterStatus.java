@@ -1,0 +1,15 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.api.net.Prefix;
+import java.util.List;
+
+/**
+ * The result of installing the packet filter.
+ *
+ * @param error why the filter is not active; empty if it is
+ * @param blocksTunnel whether the tunnel must stay down, because the access policy cannot be enforced
+ * @param exitSubnets the public subnets of this host, which it does not serve as an exit node; empty on other nodes
+ */
+record PacketFilterStatus(String error, boolean blocksTunnel, List<Prefix> exitSubnets) {
+    static final PacketFilterStatus ACTIVE = new PacketFilterStatus("", false, List.of());
+}

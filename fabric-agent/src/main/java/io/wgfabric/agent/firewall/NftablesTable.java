@@ -1,0 +1,141 @@
+package io.wgfabric.agent.firewall;
+
+import io.wgfabric.api.net.Prefix;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the body of an nftables table of the {@code inet} family, which handles IPv4 and IPv6. Not thread-safe. */
+final class NftablesTable {
+    private final Map<List<Prefix>, String> addressSets = new HashMap<>();
+    private final StringBuilder declarations = new StringBuilder();
+    private final Map<String, Chain> chains = new LinkedHashMap<>();
+
+    /** A condition of a rule. */
+    interface Match {
+        /** Returns the nftables expression for one address family, or null if no packet of that family matches. */
+        @Nullable String render(boolean v4);
+    }
+
+    /** A list of rules. */
+    static final class Chain {
+        private final String name;
+        private final StringBuilder rules = new StringBuilder();
+
+        private Chain(String name) {
+            this.name = name;
+        }
+
+        String name() {
+            return name;
+        }
+
+        Chain add(String rule) {
+            rules.append("    ").append(rule).append('\n');
+            return this;
+        }
+
+        /** Adds a rule for each address family that can match, or a single one if the family makes no difference. */
+        Chain add(Match match, String statement) {
+            Stream.of(true, false)
+                    .map(match::render)
+                    .filter(Objects::nonNull)
+                    .distinct()
+                    .forEach(expression -> add(expression + " " + statement));
+            return this;
+        }
+
+        Chain add(Match first, Match second, String statement) {
+            Match both = v4 -> {
+                String left = first.render(v4);
+                String right = left == null ? null : second.render(v4);
+                return right == null ? null : left + " " + right;
+            };
+            return add(both, statement);
+        }
+    }
+
+    /** Returns the chain with this name, creating it if needed. */
+    Chain chain(String name) {
+        return chains.computeIfAbsent(name, Chain::new);
+    }
+
+    /** Creates a chain with a unique name. */
+    Chain newChain(String prefix) {
+        return chain(prefix + chains.size());
+    }
+
+    /** Creates a filter chain that is attached to a netfilter hook. Chains with a lower priority run first. */
+    Chain hook(String hook, int priority) {
+        return chain("on_" + hook).add("type filter hook " + hook + " priority " + priority + "; policy accept;");
+    }
+
+    /** Adds a named object, such as a set or counter. */
+    void declare(String declaration) {
+        declarations.append("  ").append(declaration).append('\n');
+    }
+
+    /** Matches packets whose {@code saddr} or {@code daddr} is in one of the prefixes. */
+    Match in(String field, Collection<Prefix> prefixes) {
+        return v4 -> addressSet(prefixes, v4)
+                .map(set -> header(v4) + " " + field + " " + set)
+                .orElse(null);
+    }
+
+    /** Matches packets whose {@code saddr} or {@code daddr} is in none of the prefixes. */
+    Match notIn(String field, Collection<Prefix> prefixes) {
+        return v4 -> addressSet(prefixes, v4)
+                .map(set -> header(v4) + " " + field + " != " + set)
+                .orElse("meta nfproto " + family(v4));
+    }
+
+    /** Matches packets in which an expression has one of the values. */
+    static Match anyOf(String expression, Collection<?> values) {
+        return v4 -> values.isEmpty() ? null : expression + " " + set(values);
+    }
+
+    static String header(boolean v4) {
+        return v4 ? "ip" : "ip6";
+    }
+
+    static String family(boolean v4) {
+        return v4 ? "ipv4" : "ipv6";
+    }
+
+    static String set(Collection<?> elements) {
+        return elements.stream().map(Object::toString).collect(Collectors.joining(", ", "{ ", " }"));
+    }
+
+    static List<String> quoted(Collection<String> names) {
+        return names.stream().sorted().map(name -> '"' + name + '"').toList();
+    }
+
+    private Optional<String> addressSet(Collection<Prefix> prefixes, boolean v4) {
+        List<Prefix> elements = Prefix.outermost(
+                prefixes.stream().filter(prefix -> prefix.isV4() == v4).toList());
+        if (elements.size() <= 1) {
+            return elements.stream().map(Prefix::toString).findAny();
+        }
+        String name = addressSets.get(elements);
+        if (name == null) {
+            name = "addresses" + addressSets.size();
+            addressSets.put(elements, name);
+            declare("set %s { type %s_addr; flags interval; elements = %s; }"
+                    .formatted(name, family(v4), set(elements)));
+        }
+        return Optional.of("@" + name);
+    }
+
+    String render() {
+        StringBuilder text = new StringBuilder(declarations);
+        chains.forEach((name, chain) -> text.append("  chain " + name + " {\n" + chain.rules + "  }\n"));
+        return text.toString();
+    }
+}
