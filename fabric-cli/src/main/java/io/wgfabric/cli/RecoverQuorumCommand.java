@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.cli.support.ApiClientOptions;
+import io.wgfabric.cli.support.PassphraseOptions;
 import io.wgfabric.manager.server.QuorumRecovery;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -13,6 +14,7 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -47,12 +49,16 @@ final class RecoverQuorumCommand implements Callable<Integer> {
     @Option(names = "--yes", description = "Perform the recovery. Default: only show the plan.")
     private boolean yes;
 
+    @Mixin
+    private PassphraseOptions passphrase = new PassphraseOptions();
+
     @Override
     public Integer call() throws IOException {
         CommandLine commandLine = requireNonNull(spec).commandLine();
         PrintWriter out = commandLine.getOut();
         Path directory = ApiClientOptions.resolveDataDir(dataDir);
-        try (QuorumRecovery recovery = QuorumRecovery.open(directory, environment(commandLine.getErr()))) {
+        try (QuorumRecovery recovery =
+                QuorumRecovery.open(directory, environment(commandLine.getErr()).withPassphrase(passphrase))) {
             QuorumRecovery.RecoveryPlan plan = recovery.plan();
             printPlan(plan, out);
             if (!yes) {

@@ -321,6 +321,9 @@ final class ServerCommand {
                 description = "Confirm erasing this manager's state and keys. Without it, nothing is changed.")
         private boolean yes;
 
+        @Mixin
+        private PassphraseOptions passphrase = new PassphraseOptions();
+
         @Override
         public Integer call() throws IOException {
             Path dataDir = nodeOptions.store().directory();
@@ -330,7 +333,7 @@ final class ServerCommand {
                         "manager " + name + " may hold the last copy of the cluster state; back up the state,"
                                 + " then rerun with --yes to erase the manager");
             }
-            ManagerServer.erase(dataDir);
+            ManagerServer.erase(dataDir, passphrase);
             nodeOptions.println(
                     "Erased manager " + name + ". If the cluster still exists, run: fabric node remove " + name);
             return 0;

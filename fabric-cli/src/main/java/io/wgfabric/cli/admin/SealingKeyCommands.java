@@ -23,7 +23,7 @@ public final class SealingKeyCommands {
     @Command(
             name = "passphrase",
             description =
-                    "Set, change or remove the passphrase of a manager's sealing.key file. Stop the manager first.",
+                    "Set, change or remove the passphrase that encrypts a manager's keys. Stop the manager first.",
             footer = {
                 "  fabric server passphrase --new-passphrase-file FILE",
                 "  fabric server passphrase --passphrase-file OLD --new-passphrase-file NEW",
@@ -54,7 +54,7 @@ public final class SealingKeyCommands {
 
             @Option(
                     names = "--remove",
-                    description = "Remove the passphrase. Only file permissions then protect the sealing.key file.")
+                    description = "Remove the passphrase. Only file permissions then protect the keys.")
             @SuppressWarnings("UnusedVariable") // implied by the absence of a new passphrase file
             private boolean remove;
         }
@@ -65,8 +65,8 @@ public final class SealingKeyCommands {
             Path file = change.file;
             ManagerServer.changePassphrase(directory, current, file == null ? null : PassphraseOptions.readFile(file));
             String message = file == null
-                    ? "Removed the passphrase; only file permissions protect sealing.key now."
-                    : "Encrypted sealing.key with the passphrase; 'fabric server run' now requires it.";
+                    ? "Removed the passphrase; only file permissions protect the keys now."
+                    : "Encrypted the manager's keys with the passphrase; 'fabric server run' now requires it.";
             Objects.requireNonNull(spec).commandLine().getOut().println(message);
             return 0;
         }

@@ -24,6 +24,8 @@ import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.storage.NodeDataDirectory;
+import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.core.wire.PresharedKeyRequest;
@@ -230,8 +232,10 @@ class SecretLeakTest {
     }
 
     private void registerNodeKeys(String owner, Path directory) throws IOException {
-        scanner.registerPrivateKey(owner + " tls", Files.readAllBytes(directory.resolve("tls.key")));
-        Matcher keys = WIREGUARD_KEY.matcher(Files.readString(directory.resolve("wireguard.json")));
+        NodeDataDirectory files = new NodeDataDirectory(directory);
+        scanner.registerPrivateKey(owner + " tls", files.readBytes(NodeDataFileName.TLS_KEY));
+        Matcher keys = WIREGUARD_KEY.matcher(
+                new String(files.readBytes(NodeDataFileName.WIREGUARD_KEYS), StandardCharsets.UTF_8));
         int count = 0;
         while (keys.find()) {
             scanner.register(
@@ -370,16 +374,11 @@ class SecretLeakTest {
         return buffer.toByteArray();
     }
 
-    /** Asserts that each secret occurs only in the file that is meant to store it. */
+    /** Asserts that each secret occurs only in the file that is meant to store it. m1 has a passphrase. */
     private void assertSecretsOnlyInOwnerFiles() throws IOException {
         TreeSet<String> expected = new TreeSet<>(List.of(
-                "m1/operator.json: operator",
-                "m1/node/tls.key: manager 1 tls",
-                "m2/node/tls.key: manager 2 tls",
-                marker + "/tls.key: peer tls",
-                "m2/sealing.key: sealing key"));
+                "m2/node/tls.key: manager 2 tls", marker + "/tls.key: peer tls", "m2/sealing.key: sealing key"));
         for (int slot = 0; slot < 2; slot++) {
-            expected.add("m1/node/wireguard.json: manager 1 wireguard " + slot);
             expected.add("m2/node/wireguard.json: manager 2 wireguard " + slot);
             expected.add(marker + "/wireguard.json: peer wireguard " + slot);
         }

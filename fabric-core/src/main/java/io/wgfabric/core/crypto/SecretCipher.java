@@ -47,7 +47,12 @@ public final class SecretCipher {
 
     /** Returns a cipher whose key is derived from this one for the given purpose (HKDF, RFC 5869). */
     public SecretCipher derive(String purpose) {
-        return new SecretCipher(hkdf(purpose, KEY_BYTES));
+        return new SecretCipher(deriveKey(purpose));
+    }
+
+    /** Returns the key of {@link #derive}. */
+    public byte[] deriveKey(String purpose) {
+        return hkdf(purpose, KEY_BYTES);
     }
 
     /** Returns a fingerprint that identifies the encryption key without revealing it. */

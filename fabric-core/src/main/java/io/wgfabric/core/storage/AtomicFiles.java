@@ -40,7 +40,7 @@ public final class AtomicFiles {
 
     /** Atomically writes the bytes to the file with mode 0600. */
     public static void write(Path file, byte[] bytes) throws IOException {
-        Path tempFile = file.resolveSibling(file.getFileName() + ".new");
+        Path tempFile = tempFile(file);
         try {
             Files.deleteIfExists(tempFile);
             Set<StandardOpenOption> options = EnumSet.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
@@ -71,7 +71,7 @@ public final class AtomicFiles {
 
     /** Atomically writes a world-readable file (mode 0644). Does not sync, so use it only for often rewritten files. */
     public static void writePublic(Path file, String text) throws IOException {
-        Path tempFile = file.resolveSibling(file.getFileName() + ".new");
+        Path tempFile = tempFile(file);
         try {
             Files.deleteIfExists(tempFile);
             Files.writeString(tempFile, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
@@ -83,6 +83,10 @@ public final class AtomicFiles {
             Files.deleteIfExists(tempFile);
             throw e;
         }
+    }
+
+    static Path tempFile(Path file) {
+        return file.resolveSibling(file.getFileName() + ".new");
     }
 
     /** Wraps the exception with a one-line message that names the file and suggests a fix. */

@@ -50,7 +50,11 @@ public final class IdentityStore {
             new CachedFile<>(NodeDataFileName.TRUST_BUNDLE, this::parseTrustBundle);
 
     public IdentityStore(Path directory) {
-        this.directory = new NodeDataDirectory(directory);
+        this(new NodeDataDirectory(directory));
+    }
+
+    public IdentityStore(NodeDataDirectory directory) {
+        this.directory = directory;
     }
 
     public NodeDataDirectory directory() {

@@ -10,12 +10,21 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 
 /** The directory that holds a node's files. Only its owner can read it, and each write is atomic. */
-public record NodeDataDirectory(Path path) {
+public record NodeDataDirectory(Path path, SecretFileCipher cipher) {
     private static final Logger LOGGER = System.getLogger(NodeDataDirectory.class.getName());
+
+    private static final List<NodeDataFileName> SECRET_FILES = List.of(
+            NodeDataFileName.WIREGUARD_KEYS,
+            NodeDataFileName.PRESHARED_KEYS,
+            NodeDataFileName.GATEWAY_KEYS,
+            NodeDataFileName.TLS_KEY);
+
+    public NodeDataDirectory(Path path) {
+        this(path, SecretFileCipher.withoutKey(path));
+    }
 
     public void create() throws IOException {
         AtomicFiles.createDirectory(path);
@@ -31,17 +40,11 @@ public record NodeDataDirectory(Path path) {
 
     /** Returns the files that contain private or pre-shared keys. Some of them may not exist. */
     public List<Path> secretFiles() {
-        return Stream.of(
-                        NodeDataFileName.WIREGUARD_KEYS,
-                        NodeDataFileName.PRESHARED_KEYS,
-                        NodeDataFileName.GATEWAY_KEYS,
-                        NodeDataFileName.TLS_KEY)
-                .map(this::resolve)
-                .toList();
+        return SECRET_FILES.stream().map(this::resolve).toList();
     }
 
     public byte[] readBytes(NodeDataFileName file) throws IOException {
-        return Files.readAllBytes(resolve(file));
+        return SECRET_FILES.contains(file) ? cipher.read(resolve(file)) : Files.readAllBytes(resolve(file));
     }
 
     public <T> T read(NodeDataFileName file, Class<T> type) throws IOException {
@@ -65,7 +68,11 @@ public record NodeDataDirectory(Path path) {
     }
 
     public void writeBytes(NodeDataFileName file, byte[] bytes) throws IOException {
-        AtomicFiles.write(resolve(file), bytes);
+        if (SECRET_FILES.contains(file)) {
+            cipher.write(resolve(file), bytes);
+        } else {
+            AtomicFiles.write(resolve(file), bytes);
+        }
     }
 
     public void write(NodeDataFileName file, Object value) throws IOException {

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 public enum NodeDataFileName {
     IDENTITY("node.json"),
     COMMAND_SOCKET("command.sock"),
+    KEY_SOCKET("key.sock"),
     PENDING_JOIN("joining.json"),
     WIREGUARD_KEYS("wireguard.json"),
     PRESHARED_KEYS("preshared.json"),

@@ -129,6 +129,7 @@ public final class BackupRestorer {
             Path keyPath = directory.sealingKey(settings);
             SealingKeyFile keyFile = SealingKeyFile.create(keyPath, sealingKey, environment.passphrase());
             directory.markKeyFileCreated(keyPath);
+            directory.unlock(keyFile);
             AdvertisedAddresses advertised =
                     baseAddresses.withKey(keyFile.managerKey().publicKey());
             directory.saveEpoch(new EpochState(epoch, true, null));

@@ -58,6 +58,7 @@ final class ManagerLauncher {
             Path keyPath = directory.sealingKey(settings);
             SealingKeyFile keyFile = SealingKeyFile.create(keyPath, sealingKey, environment.passphrase());
             directory.markKeyFileCreated(keyPath);
+            directory.unlock(keyFile);
             directory.saveEpoch(new DataDirectory.EpochState(1, true, null));
             AdvertisedAddresses advertised =
                     baseAddresses.withKey(keyFile.managerKey().publicKey());
@@ -114,6 +115,7 @@ final class ManagerLauncher {
         Path keyPath = directory.sealingKey(settings);
         SealingKeyFile keyFile = SealingKeyFile.openForJoin(keyPath, environment.passphrase());
         directory.markKeyFileCreated(keyPath);
+        directory.unlock(keyFile);
         AdvertisedAddresses advertised =
                 baseAddresses.withKey(keyFile.managerKey().publicKey());
         LocalNodeStore node = new LocalNodeStore(directory.identityStore());
@@ -202,8 +204,9 @@ final class ManagerLauncher {
         SealingKeyFile keyFile;
         AdvertisedAddresses baseAddresses;
         try {
-            requireRestartable(directory, settings, environment);
             keyFile = SealingKeyFile.open(directory.sealingKey(settings), environment.passphrase());
+            directory.unlock(keyFile);
+            requireRestartable(directory, settings, environment);
             directory.updateSettings(settings);
             List<HostPort> hints = managers.stream()
                     .filter(address -> !address.equals(settings.apiAddress()))

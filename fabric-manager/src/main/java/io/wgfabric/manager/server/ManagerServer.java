@@ -26,6 +26,7 @@ import io.wgfabric.manager.rest.RestApiDependencies;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.rest.auth.PermissiveClientTrustManager;
 import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.FileKeyServer;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.PassphraseProvider;
 import io.wgfabric.manager.storage.SealingKeyFile;
@@ -113,12 +114,14 @@ public final class ManagerServer implements AutoCloseable {
         return ManagerLauncher.run(dataDirectory, settings, managers, environment);
     }
 
-    /** Changes the passphrase of a stopped manager's key file. A null passphrase leaves the file unencrypted. */
+    /** Changes the passphrase of a stopped manager. A null passphrase leaves its secret files unencrypted. */
     public static void changePassphrase(
             Path dataDirectory, PassphraseProvider passphrase, byte @Nullable [] newPassphrase) throws IOException {
         try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            SealingKeyFile.open(directory.sealingKey(directory.settings()), passphrase)
-                    .changePassphrase(newPassphrase);
+            SealingKeyFile keyFile = SealingKeyFile.open(directory.sealingKey(directory.settings()), passphrase);
+            keyFile.changePassphrase(newPassphrase);
+            directory.unlock(keyFile);
+            directory.convertSecretFiles();
         }
     }
 
@@ -135,8 +138,9 @@ public final class ManagerServer implements AutoCloseable {
     }
 
     /** Removes a stopped manager's interfaces, host rules and data directory, without notifying the cluster. */
-    public static void erase(Path dataDirectory) throws IOException {
+    public static void erase(Path dataDirectory, PassphraseProvider passphrase) throws IOException {
         try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
+            directory.unlockIfEncrypted(passphrase);
             InProcessAgentLauncher.tearDown(directory.identityStore());
             directory.discard();
         }
@@ -186,6 +190,11 @@ public final class ManagerServer implements AutoCloseable {
                 fabric.clock());
         ManagerServer server = new ManagerServer(context, settings, node);
         try {
+            // Not earlier: a key file that does not belong to the cluster must not encrypt anything.
+            directory.convertSecretFiles();
+            if (keyFile.hasPassphrase()) {
+                server.resources.addFirst(FileKeyServer.start(directory, keyFile));
+            }
             server.startServices(directory, advertised, addressBook, sealingKeyUpdater, credentials, environment);
         } catch (IOException | RuntimeException e) {
             server.closeResources();

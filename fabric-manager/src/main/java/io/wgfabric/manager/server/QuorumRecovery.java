@@ -157,6 +157,7 @@ public final class QuorumRecovery implements AutoCloseable {
      * @throws IOException if another manager is reachable or a step fails; the recovery can be retried
      */
     public Revision execute(String user, String reason) throws IOException {
+        directory.unlockIfEncrypted(environment.passphrase());
         requireOthersDown();
         begin(user, reason);
         makeSoleVoter();

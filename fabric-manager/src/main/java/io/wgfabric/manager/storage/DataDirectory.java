@@ -9,7 +9,9 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.storage.DirectoryLock;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.storage.NodeDataDirectory;
 import io.wgfabric.core.storage.NodeDataFileName;
+import io.wgfabric.core.storage.SecretFileCipher;
 import io.wgfabric.raft.StoppedNodeRaftLog;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -41,13 +43,14 @@ public final class DataDirectory implements AutoCloseable {
     private static final String EPOCH = "epoch.json";
     private static final String ENGINE = "engine.json";
     private static final String RAFT = "raft";
-    private static final String NODE = "node";
+    static final String NODE = "node";
 
     private static final Logger LOGGER = System.getLogger(DataDirectory.class.getName());
 
     private final Path root;
     private final boolean created;
     private final DirectoryLock lock;
+    private SecretFileCipher cipher;
 
     /** The key file created during initialization, which is deleted if initialization fails. */
     private @Nullable Path createdKeyFile;
@@ -56,6 +59,7 @@ public final class DataDirectory implements AutoCloseable {
         this.root = root;
         this.created = created;
         this.lock = lock;
+        cipher = SecretFileCipher.withoutKey(nodeDirectory(root));
     }
 
     /**
@@ -312,7 +316,34 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public IdentityStore identityStore() {
-        return new IdentityStore(root.resolve(NODE));
+        return new IdentityStore(new NodeDataDirectory(nodeDirectory(root), cipher));
+    }
+
+    /** Sets the key for the manager's secret files. From now on, they are written encrypted if it has a passphrase. */
+    public void unlock(SealingKeyFile keyFile) {
+        cipher = SecretFileCipher.withKey(keyFile.fileKey(), keyFile.hasPassphrase());
+    }
+
+    /** Unlocks the directory for an operation that does not otherwise need the key file. */
+    public void unlockIfEncrypted(PassphraseProvider passphrase) throws IOException {
+        for (Path file : secretFiles()) {
+            if (SecretFileCipher.isEncrypted(file)) {
+                unlock(SealingKeyFile.open(sealingKey(settings()), passphrase));
+                return;
+            }
+        }
+    }
+
+    /** Encrypts or decrypts the existing secret files to match the key file that unlocked the directory. Idempotent. */
+    public void convertSecretFiles() throws IOException {
+        for (Path file : secretFiles()) {
+            cipher.convert(file);
+        }
+    }
+
+    private List<Path> secretFiles() {
+        return Stream.concat(identityStore().directory().secretFiles().stream(), Stream.of(operatorFile(root)))
+                .toList();
     }
 
     /** Returns the manager's local API address, or empty if the directory contains no manager. */
@@ -363,14 +394,14 @@ public final class DataDirectory implements AutoCloseable {
         if (!Files.exists(file)) {
             return;
         }
-        OperatorCredentialFile operator = OperatorCredentialFile.read(file);
+        OperatorCredentialFile operator = OperatorCredentialFile.read(file, cipher);
         if (!Certificates.decode(operator.authority()).equals(activeCa)) {
             saveOperator(operator.withCa(Certificates.encode(activeCa)));
         }
     }
 
     public void saveOperator(OperatorCredentialFile operator) throws IOException {
-        write(OPERATOR, operator);
+        cipher.write(operatorFile(root), Json.mapper().writeValueAsBytes(operator));
     }
 
     public ManagerAddresses managers() throws IOException {

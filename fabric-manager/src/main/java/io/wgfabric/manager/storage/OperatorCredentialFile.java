@@ -3,12 +3,11 @@ package io.wgfabric.manager.storage;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.storage.AtomicFiles;
+import io.wgfabric.core.storage.SecretFileCipher;
 import io.wgfabric.manager.oidc.OpenIdClient;
 import io.wgfabric.manager.oidc.SignInRejectedException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -81,8 +80,16 @@ public record OperatorCredentialFile(
     }
 
     public static OperatorCredentialFile read(Path file) throws IOException {
+        return read(file, cipherFor(file));
+    }
+
+    private static SecretFileCipher cipherFor(Path file) {
+        return SecretFileCipher.withoutKey(file.resolveSibling(DataDirectory.NODE));
+    }
+
+    static OperatorCredentialFile read(Path file, SecretFileCipher cipher) throws IOException {
         try {
-            return Json.mapper().readValue(Files.readAllBytes(file), OperatorCredentialFile.class);
+            return Json.mapper().readValue(cipher.read(file), OperatorCredentialFile.class);
         } catch (NoSuchFileException e) {
             throw new IOException("operator credential file " + file + " not found; specify another with --context", e);
         } catch (AccessDeniedException e) {
@@ -105,7 +112,7 @@ public record OperatorCredentialFile(
 
     /** Writes the file atomically with owner-only permissions, following symbolic links. */
     public void write(Path file) throws IOException {
-        AtomicFiles.write(file.toRealPath(), Json.mapper().writeValueAsBytes(this));
+        cipherFor(file).write(file.toRealPath(), Json.mapper().writeValueAsBytes(this));
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.crypto.PassphraseCipher;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.storage.AtomicFiles;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -188,6 +189,23 @@ public final class SealingKeyFile {
                 Arrays.fill(plaintext, (byte) 0);
                 Arrays.fill(managerKey, (byte) 0);
             }
+        } finally {
+            Arrays.fill(secret, (byte) 0);
+        }
+    }
+
+    public boolean hasPassphrase() {
+        return lock != null;
+    }
+
+    /**
+     * Returns the key for the manager's other secret files. It derives from the manager's own key, so neither a new
+     * passphrase nor a new sealing key changes it.
+     */
+    byte[] fileKey() {
+        byte[] secret = managerKey.secretBytes();
+        try {
+            return new SecretCipher(secret).deriveKey("secret files");
         } finally {
             Arrays.fill(secret, (byte) 0);
         }
