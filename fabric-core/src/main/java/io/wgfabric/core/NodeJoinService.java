@@ -42,6 +42,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -90,8 +91,13 @@ public final class NodeJoinService {
      * @param remoteAddress the client's network address, for the audit log
      */
     public CompletionStage<JoinResponse> join(JoinRequest request, String remoteAddress) {
+        return join(request, remoteAddress, fabric.workers());
+    }
+
+    /** Like {@link #join(JoinRequest, String)}, but verifies the request on the given executor. */
+    public CompletionStage<JoinResponse> join(JoinRequest request, String remoteAddress, Executor verifier) {
         return CompletableFuture.completedFuture(request)
-                .thenComposeAsync(joinRequest -> verify(joinRequest, remoteAddress), fabric.workers());
+                .thenComposeAsync(joinRequest -> verify(joinRequest, remoteAddress), verifier);
     }
 
     private CompletionStage<JoinResponse> verify(JoinRequest request, String remoteAddress) {

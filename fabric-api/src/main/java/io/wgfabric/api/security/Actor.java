@@ -1,14 +1,19 @@
 package io.wgfabric.api.security;
 
+import io.wgfabric.api.common.Bytes;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The principal that submits a command, used for authorization and in the audit log.
  *
  * @param id the principal's ID within that kind, 1 to {@link #MAX_LENGTH} characters; for a join, the token ID
  * @param from the network address that the request came from; empty if it originated in this process
+ * @param user the signed-in user; null for other kinds, and in records from below feature level 11
  */
-public record Actor(Kind kind, String id, String from) {
+public record Actor(
+        Kind kind, String id, String from, @Nullable User user) {
     /** The maximum length of an ID or source address, in characters. */
     public static final int MAX_LENGTH = 64;
 
@@ -19,6 +24,44 @@ public record Actor(Kind kind, String id, String from) {
         }
         if (from.length() > MAX_LENGTH) {
             throw new IllegalArgumentException("the caller's network address must be at most 64 characters long");
+        }
+    }
+
+    public Actor(Kind kind, String id, String from) {
+        this(kind, id, from, null);
+    }
+
+    /**
+     * A user of an identity provider. Only the issuer and subject identify the user (OpenID Connect Core 1.0 section 5.7).
+     *
+     * @param subject the {@code sub} claim
+     * @param name a display name, which the user may be able to choose
+     * @param access the access level at the time of the request
+     */
+    public record User(String issuer, String subject, String name, Operator.AccessLevel access) {
+        private static final int MAX_SUBJECT_LENGTH = 255;
+        private static final int ID_DIGITS = 32;
+
+        public User {
+            Objects.requireNonNull(access);
+            if (issuer.length() > IdentityProvider.MAX_LENGTH
+                    || name.length() > MAX_LENGTH
+                    || !isValidSubject(subject)) {
+                throw new IllegalArgumentException("the user's issuer, subject or name is too long or malformed");
+            }
+        }
+
+        /** Returns whether a subject has 1 to 255 printable characters. */
+        public static boolean isValidSubject(String subject) {
+            return subject.length() <= MAX_SUBJECT_LENGTH && subject.matches("\\P{C}+");
+        }
+
+        /** Returns a fixed-length ID that depends only on the issuer and subject. */
+        public String id() {
+            return "u-"
+                    + Bytes.sha256((issuer + '\n' + subject).getBytes(StandardCharsets.UTF_8))
+                            .hex()
+                            .substring(0, ID_DIGITS);
         }
     }
 
@@ -33,7 +76,7 @@ public record Actor(Kind kind, String id, String from) {
         TOKEN,
         /** An application that embeds the library. */
         APPLICATION,
-        /** A user who signed in through the identity provider. The ID has the form {@code ACCESS:NAME}. */
+        /** A user who signed in through the identity provider. See {@link Actor#withoutUser} for older IDs. */
         PERSON
     }
 
@@ -41,13 +84,23 @@ public record Actor(Kind kind, String id, String from) {
         return new Actor(Kind.SYSTEM, id, "");
     }
 
-    /**
-     * Returns the actor for a signed-in user whose access level a manager has verified. The ID is truncated to
-     * {@link #MAX_LENGTH} characters.
-     */
-    public static Actor user(Operator.AccessLevel access, String name, String from) {
-        String id = access.text() + ":" + name;
-        return new Actor(Kind.PERSON, id.substring(0, Math.min(id.length(), MAX_LENGTH)), from);
+    /** Returns the actor for a signed-in user whose access level a manager has verified. */
+    public static Actor user(User user, String from) {
+        return new Actor(Kind.PERSON, user.id(), from, user);
+    }
+
+    /** Returns the form for feature levels below 11, in which a user's ID starts with the access level and a colon. */
+    public Actor withoutUser() {
+        if (user == null) {
+            return this;
+        }
+        String text = user.access().text() + ":" + id + ":" + user.name();
+        return new Actor(kind, text.substring(0, Math.min(text.length(), MAX_LENGTH)), from);
+    }
+
+    /** Returns the text to display: {@code ACCESS:NAME (SUBJECT)} for a user, and otherwise the ID. */
+    public String label() {
+        return user == null ? id : user.access().text() + ":" + user.name() + " (" + user.subject() + ")";
     }
 
     public static Actor application(String id) {

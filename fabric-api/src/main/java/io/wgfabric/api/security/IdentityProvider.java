@@ -33,7 +33,7 @@ public record IdentityProvider(
         String groupsClaim,
         Map<String, Operator.AccessLevel> roles,
         Duration recheck) {
-    private static final int MAX_LENGTH = 256;
+    static final int MAX_LENGTH = 256;
     private static final int MAX_ITEMS = 100;
     private static final Duration MIN_RECHECK = Duration.ofSeconds(5);
     private static final Duration MAX_RECHECK = Duration.ofHours(1);

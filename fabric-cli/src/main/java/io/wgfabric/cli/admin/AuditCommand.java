@@ -202,7 +202,7 @@ public final class AuditCommand extends AbstractApiCommand {
     private void printEntry(AuditLogReader.ExportLine line) {
         AuditEntry entry = line.entry();
         String text =
-                entry.number() + "  " + entry.time() + "  " + entry.actor().id() + "  " + entry.action() + "  "
+                entry.number() + "  " + entry.time() + "  " + entry.actor().label() + "  " + entry.action() + "  "
                         + entry.subject() + "  " + entry.outcome() + "  " + entry.detail();
         printer.out().println(printer.isJson() ? line.json() : text);
         printer.out().flush();
@@ -217,7 +217,7 @@ public final class AuditCommand extends AbstractApiCommand {
         TextTable table = TextTable.of(header);
         for (AuditEntry entry : entries) {
             List<Object> row = new ArrayList<>(
-                    List.of(entry.number(), entry.time(), entry.actor().id()));
+                    List.of(entry.number(), entry.time(), entry.actor().label()));
             Stream.of(entry.actor().from(), entry.action(), entry.subject(), entry.outcome(), entry.detail())
                     .forEach(cell -> row.add(TableCellFormatter.text(cell)));
             if (wide) {

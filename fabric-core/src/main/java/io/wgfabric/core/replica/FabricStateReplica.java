@@ -321,8 +321,8 @@ public final class FabricStateReplica implements Fabric {
         String manager = hasFeatureLevel(FeatureLevels.PRIVILEGE_SEPARATION)
                 ? log.status().self()
                 : null;
-        return StateCodec.encode(
-                new CommandEnvelope(time.truncatedTo(ChronoUnit.MILLIS), actor, request, command, uptime, manager));
+        return StateCodec.encode(new CommandEnvelope(
+                time.truncatedTo(ChronoUnit.MILLIS), storedForm(actor), request, command, uptime, manager));
     }
 
     /**
@@ -339,6 +339,11 @@ public final class FabricStateReplica implements Fabric {
                 + current.requests().outcomes().size();
         return Optional.ofNullable(size < LARGE_STATE_THRESHOLD ? current : checkpoint)
                 .map(ReplicatedStateView::new);
+    }
+
+    /** Returns the actor in a form that every manager of the cluster can read. */
+    private Actor storedForm(Actor actor) {
+        return hasFeatureLevel(FeatureLevels.STRICT_GRANTS) ? actor : actor.withoutUser();
     }
 
     private boolean hasFeatureLevel(int level) {
@@ -382,7 +387,8 @@ public final class FabricStateReplica implements Fabric {
     }
 
     private CompletionStage<Optional<CommandOutcome>> findOutcome(Actor actor, RequestId request) {
-        IdempotencyTable.RequestKey key = new IdempotencyTable.RequestKey(actor.kind(), actor.id(), request);
+        IdempotencyTable.RequestKey key =
+                new IdempotencyTable.RequestKey(actor.kind(), storedForm(actor).id(), request);
         return barrier()
                 .thenApply(ignored ->
                         Optional.ofNullable(state.requests().find(key)).map(IdempotencyTable.StoredOutcome::outcome));

@@ -130,7 +130,8 @@ final class PermissionChecker {
             case SYSTEM -> true;
             case APPLICATION -> !requirement.systemOnly();
             case OPERATOR -> requirement.operators() && isOperator(tx, actor.id(), requirement.access());
-            case PERSON -> requirement.operators() && isUser(tx, actor.id(), requirement.access());
+            case PERSON ->
+                requirement.operators() && isUser(tx, actor.withoutUser().id(), requirement.access());
             case MANAGER -> isSelf(actor, requirement) || (requirement.managers() && isActiveManager(tx, actor.id()));
             case PEER -> isSelf(actor, requirement);
             case TOKEN -> requirement.tokens();

@@ -295,6 +295,12 @@ public final class GoldenFileFixtures {
         return envelope(new Command.SetTime()).proposedBy(NODE.text());
     }
 
+    static CommandEnvelope envelopeWithUser() {
+        Actor.User user = new Actor.User(PROVIDER.issuer(), "248289761001", "alice", Operator.AccessLevel.ADMIN);
+        return new CommandEnvelope(
+                TIME, Actor.user(user, "192.0.2.1"), new RequestId("1"), new Command.SetIdentityProvider(null));
+    }
+
     static Map<String, CommandOutcome> outcomes() {
         Revision revision = new Revision(42);
         Map<String, CommandOutcome> outcomes = new LinkedHashMap<>();

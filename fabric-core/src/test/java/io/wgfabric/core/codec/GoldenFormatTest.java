@@ -77,6 +77,15 @@ class GoldenFormatTest {
         GoldenFiles.check("envelope/proposed", encoded);
     }
 
+    @Test
+    void envelopeWithUserMatchesGoldenFile() {
+        byte[] encoded = StateCodec.encode(GoldenFileFixtures.envelopeWithUser());
+        assertEquals(
+                GoldenFileFixtures.envelopeWithUser(),
+                StateCodec.decodeEnvelope(GoldenFiles.read("envelope/user", encoded)));
+        GoldenFiles.check("envelope/user", encoded);
+    }
+
     @ParameterizedTest
     @MethodSource("outcomeNames")
     void outcomeMatchesGoldenFile(String name) {
@@ -196,6 +205,7 @@ class GoldenFormatTest {
         FieldCoverage coverage = new FieldCoverage();
         GoldenFileFixtures.commands().values().forEach(command -> coverage.visit(GoldenFileFixtures.envelope(command)));
         coverage.visit(GoldenFileFixtures.envelopeWithProposer());
+        coverage.visit(GoldenFileFixtures.envelopeWithUser());
         GoldenFileFixtures.outcomes().values().forEach(coverage::visit);
         coverage.visit(GoldenFileFixtures.netmaps());
         coverage.visit(GoldenSnapshotFixtures.all());

@@ -42,22 +42,24 @@ class OperatorCredentialHandlerTest {
         return new Command.RevokeOperator(OperatorId.of(id));
     }
 
+    private static Actor user(AccessLevel access, String name) {
+        return Actor.user(new Actor.User(GoldenFileFixtures.PROVIDER.issuer(), name, name, access), "");
+    }
+
     @Test
     void userAccessRequiresProviderAndFollowsAccessLevel() {
         machine.raiseLevel(FeatureLevels.LATEST);
-        Actor admin = Actor.user(AccessLevel.ADMIN, "alice", "");
+        Actor admin = user(AccessLevel.ADMIN, "alice");
         machine.assertRejects(Reason.NOT_ALLOWED, admin, machine.createToken(7, NodeRole.PEER, 1));
 
         machine.commit(operator(1), new Command.SetIdentityProvider(GoldenFileFixtures.PROVIDER));
 
         machine.commit(admin, create(2, "second", AccessLevel.VIEWER));
-        Actor operator = Actor.user(AccessLevel.OPERATOR, "admin:bob", "");
+        Actor operator = user(AccessLevel.OPERATOR, "admin:bob");
         machine.commit(operator, machine.createToken(7, NodeRole.PEER, 1));
         machine.assertRejects(Reason.NOT_ALLOWED, operator, new Command.SetIdentityProvider(null));
         machine.assertRejects(
-                Reason.NOT_ALLOWED,
-                Actor.user(AccessLevel.VIEWER, "carol", ""),
-                machine.createToken(8, NodeRole.PEER, 1));
+                Reason.NOT_ALLOWED, user(AccessLevel.VIEWER, "carol"), machine.createToken(8, NodeRole.PEER, 1));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.http;
 
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** Handles requests from agents, operators and other managers, independently of the HTTP server. Thread-safe. */
@@ -13,4 +14,12 @@ public interface RequestHandler {
 
     /** Handles a request. Never blocks or fails: errors are returned as problem responses (RFC 9457). */
     CompletionStage<RestResponse> handle(RestRequest request);
+
+    /**
+     * Returns the ID of the node or user that a request's certificates and headers authenticate. A server can use it to
+     * reserve resources for authenticated callers before it reads the body. Never blocks, and grants no access.
+     */
+    default Optional<String> callerId(RestRequest request) {
+        return Optional.empty();
+    }
 }

@@ -1,17 +1,6 @@
 package io.wgfabric.manager.oidc;
 
-import com.nimbusds.jose.JOSEException;
-import com.nimbusds.jose.JWSAlgorithm;
-import com.nimbusds.jose.KeySourceException;
-import com.nimbusds.jose.jwk.source.JWKSource;
-import com.nimbusds.jose.jwk.source.JWKSourceBuilder;
-import com.nimbusds.jose.jwk.source.RateLimitReachedException;
-import com.nimbusds.jose.proc.BadJOSEException;
-import com.nimbusds.jose.proc.JWSVerificationKeySelector;
-import com.nimbusds.jose.proc.SecurityContext;
-import com.nimbusds.jose.util.DefaultResourceRetriever;
-import com.nimbusds.jwt.SignedJWT;
-import com.nimbusds.jwt.proc.BadJWTException;
+import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.oauth2.sdk.AuthorizationCode;
 import com.nimbusds.oauth2.sdk.AuthorizationCodeGrant;
 import com.nimbusds.oauth2.sdk.AuthorizationGrant;
@@ -39,22 +28,18 @@ import com.nimbusds.openid.connect.sdk.AuthenticationRequest;
 import com.nimbusds.openid.connect.sdk.Nonce;
 import com.nimbusds.openid.connect.sdk.OIDCTokenResponse;
 import com.nimbusds.openid.connect.sdk.OIDCTokenResponseParser;
-import com.nimbusds.openid.connect.sdk.claims.IDTokenClaimsSet;
 import com.nimbusds.openid.connect.sdk.op.OIDCProviderMetadata;
 import com.nimbusds.openid.connect.sdk.token.OIDCTokens;
-import com.nimbusds.openid.connect.sdk.validators.IDTokenValidator;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.security.IdentityProvider;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.text.ParseException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,14 +64,6 @@ public final class OpenIdClient {
             return "Tokens";
         }
     }
-
-    /**
-     * The claims of a verified ID token.
-     *
-     * @param subject the provider's stable ID for the user
-     * @param name the user's display name, in printable ASCII
-     */
-    public record Claims(String subject, String name, List<String> groups, Instant issuedAt, Instant expiresAt) {}
 
     /**
      * One browser sign-in attempt. All values are derived from a secret in the browser's cookie, so managers store no
@@ -122,21 +99,10 @@ public final class OpenIdClient {
 
     private final OIDCProviderMetadata provider;
     private final ClientID clientId;
-    private final IDTokenValidator validator;
 
-    private OpenIdClient(OIDCProviderMetadata provider, ClientID clientId) throws IOException {
+    private OpenIdClient(OIDCProviderMetadata provider, ClientID clientId) {
         this.provider = provider;
         this.clientId = clientId;
-        JWKSource<SecurityContext> keys = JWKSourceBuilder.<SecurityContext>create(
-                        requireSecure(provider.getJWKSetURI(), "keys").toURL(),
-                        new DefaultResourceRetriever(TIMEOUT_MILLIS, TIMEOUT_MILLIS, MAX_JWKS_BYTES))
-                .refreshAheadCache(false)
-                .build();
-        validator = new IDTokenValidator(
-                provider.getIssuer(),
-                clientId,
-                new JWSVerificationKeySelector<>(JWSAlgorithm.Family.SIGNATURE, keys),
-                null);
     }
 
     /** Discovers a provider's endpoints (OpenID Connect Discovery 1.0 section 4). */
@@ -220,38 +186,17 @@ public final class OpenIdClient {
         }
     }
 
-    /**
-     * Verifies an ID token's signature, issuer and audience (OpenID Connect Core 1.0 section 3.1.3.7). One minute of
-     * clock skew is tolerated, so the caller must enforce {@link Claims#expiresAt}.
-     *
-     * @param nonce null for a token that was not requested by a browser
-     */
-    public Claims verify(String idToken, @Nullable String nonce, String groupsClaim) throws IOException {
-        IDTokenClaimsSet claims;
+    /** Fetches the provider's current signing keys. */
+    public IdTokenVerifier fetchKeys() throws IOException {
+        URI uri = requireSecure(provider.getJWKSetURI(), "keys");
         try {
-            claims = validator.validate(SignedJWT.parse(idToken), nonce == null ? null : new Nonce(nonce));
-        } catch (BadJWTException e) {
-            throw new SignInRejectedException(
-                    "ID token has expired, was issued for another client ID, or belongs to another sign-in attempt");
-        } catch (JOSEException | ParseException | BadJOSEException e) {
-            // An unknown key ID causes the keys to be fetched again, but this is rate-limited.
-            if (e instanceof KeySourceException && !(e instanceof RateLimitReachedException)) {
-                throw providerError(provider.getIssuer(), "failed to fetch its signing keys");
-            }
-            throw new SignInRejectedException("ID token is not signed by the identity provider");
+            return new IdTokenVerifier(
+                    provider.getIssuer(),
+                    clientId,
+                    JWKSet.load(uri.toURL(), TIMEOUT_MILLIS, TIMEOUT_MILLIS, MAX_JWKS_BYTES));
+        } catch (IOException | ParseException e) {
+            throw providerError(provider.getIssuer(), "failed to fetch its signing keys");
         }
-        String subject = claims.getSubject().getValue();
-        String name = Stream.of("preferred_username", "email")
-                .map(claims::getStringClaim)
-                .filter(Objects::nonNull)
-                .findFirst()
-                .orElse(subject);
-        return new Claims(
-                subject,
-                name.replaceAll("[^!-~]", "_"),
-                Objects.requireNonNullElse(claims.getStringListClaim(groupsClaim), List.of()),
-                claims.getIssueTime().toInstant(),
-                claims.getExpirationTime().toInstant());
     }
 
     private TokenResponse requestTokens(AuthorizationGrant grant) throws IOException {

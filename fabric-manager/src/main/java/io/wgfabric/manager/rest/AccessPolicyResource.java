@@ -92,7 +92,7 @@ final class AccessPolicyResource {
                 .filter(operator -> operator.id().text().equals(version.by().id()))
                 .map(operator -> operator.name())
                 .findFirst()
-                .orElse(version.by().id());
+                .orElse(version.by().label());
     }
 
     void listVersions(RestExchange exchange) {

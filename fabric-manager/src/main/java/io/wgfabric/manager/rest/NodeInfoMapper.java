@@ -114,7 +114,7 @@ final class NodeInfoMapper {
     }
 
     private static String describeActor(Actor actor) {
-        return actor.kind().name().toLowerCase(Locale.ROOT) + " " + actor.id();
+        return actor.kind().name().toLowerCase(Locale.ROOT) + " " + actor.label();
     }
 
     static String status(Node node, NodePresenceTracker presence) {

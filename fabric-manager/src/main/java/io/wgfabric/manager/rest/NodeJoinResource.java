@@ -11,6 +11,7 @@ import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 
 /** REST endpoint at which a node joins the cluster. */
 final class NodeJoinResource {
@@ -36,12 +37,14 @@ final class NodeJoinResource {
             auth.rateLimitAnonymous(caller);
             throw e;
         }
-        if (!context.admission().wouldAdmit(request.token())) {
+        boolean validToken = context.admission().wouldAdmit(request.token());
+        if (!validToken) {
             auth.rateLimitAnonymous(caller);
         }
         long startNanos = System.nanoTime();
         exchange.noStore();
-        CompletionStage<JoinResponse> result = context.admission().join(request, caller.remoteAddress());
+        Executor verifier = validToken ? context.fabric().workers() : Runnable::run;
+        CompletionStage<JoinResponse> result = context.admission().join(request, caller.remoteAddress(), verifier);
         support.respondAsync(exchange, result.whenComplete((response, failure) -> {
             metrics.recordJoin(failure, System.nanoTime() - startNanos);
             if (failure == null) {

@@ -18,7 +18,6 @@ import io.wgfabric.manager.rest.routing.RequestRouter;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -127,10 +126,9 @@ public final class RestService implements RequestHandler, AutoCloseable {
         long startNanos = System.nanoTime();
         String authorization = request.headers().apply("Authorization");
         String session = authorization == null ? RestExchange.cookie(request, WebUiSessionStore.COOKIE) : null;
-        return CompletableFuture.completedFuture(match)
-                .thenComposeAsync(
-                        matched -> dispatch(request, matched, authorization, session, headers),
-                        auth.executorFor(authorization, session, request.remoteAddress()))
+        boolean exempt = RATE_LIMIT_EXEMPT_PATHS.contains(match.route().path());
+        return auth.authenticate(request.certificates(), authorization, session, request.remoteAddress(), exempt)
+                .thenCompose(caller -> dispatch(request, match, caller, session, headers))
                 .exceptionally(failure -> reject(request, failure))
                 .thenApply(response -> {
                     if (response.stream() == null) {
@@ -144,16 +142,10 @@ public final class RestService implements RequestHandler, AutoCloseable {
     private CompletionStage<RestResponse> dispatch(
             RestRequest request,
             RequestRouter.RouteMatch match,
-            @Nullable String authorization,
+            ApiCallerIdentity caller,
             @Nullable String session,
             Map<String, String> headers) {
         ApiRoute route = match.route();
-        ApiCallerIdentity caller = auth.authenticate(
-                request.certificates(),
-                authorization,
-                session,
-                request.remoteAddress(),
-                RATE_LIMIT_EXEMPT_PATHS.contains(route.path()));
         RestExchange exchange = new RestExchange(request, match.parameters(), caller, headers);
         if (session != null && caller instanceof ApiCallerIdentity.ApiUser) {
             auth.requireSameOrigin(exchange, caller, route.name());
@@ -190,9 +182,13 @@ public final class RestService implements RequestHandler, AutoCloseable {
         return problem.toResponse();
     }
 
-    /** Returns the ID of the node that a certificate chain authenticates, if any. */
-    public Optional<String> memberId(X509Certificate[] chain) {
-        return auth.memberId(chain);
+    @Override
+    public Optional<String> callerId(RestRequest request) {
+        return auth.callerId(
+                request.certificates(),
+                request.headers().apply("Authorization"),
+                RestExchange.cookie(request, WebUiSessionStore.COOKIE),
+                request.remoteAddress());
     }
 
     /** Counts a connection that the server closed for exceeding a limit. */

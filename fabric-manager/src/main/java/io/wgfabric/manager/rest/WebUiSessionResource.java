@@ -65,26 +65,28 @@ final class WebUiSessionResource {
         }
 
         @Override
-        public ApiCallerIdentity toCaller(String remoteAddress) {
-            return fabric.view()
+        public CompletableFuture<ApiCallerIdentity> toCaller(String remoteAddress) {
+            return CompletableFuture.completedFuture(fabric.view()
                     .operator(operator)
                     .<ApiCallerIdentity>map(current -> new ApiCallerIdentity.OperatorUser(current, remoteAddress))
-                    .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "this operator was revoked"));
+                    .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "this operator was revoked")));
         }
     }
 
     void open(RestExchange exchange) {
-        exchange.sendJson(201, startSession(exchange, credentialOwner(exchange)));
+        support.respondInline(exchange, startSession(exchange, credentialOwner(exchange)), 201, session -> session);
     }
 
-    private SessionInfo startSession(RestExchange exchange, WebUiSessionStore.SessionOwner owner) {
-        if (!(owner.toCaller(exchange.caller().remoteAddress()) instanceof ApiCallerIdentity.ApiUser user)) {
-            throw unauthenticated("cannot sign in: this credential no longer has access to the cluster");
-        }
-        String secret = sessions.open(owner);
-        exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=" + secret + COOKIE_ATTRIBUTES)
-                .noStore();
-        return session(user, secret);
+    private CompletableFuture<SessionInfo> startSession(RestExchange exchange, WebUiSessionStore.SessionOwner owner) {
+        return owner.toCaller(exchange.caller().remoteAddress()).thenApply(caller -> {
+            if (!(caller instanceof ApiCallerIdentity.ApiUser user)) {
+                throw unauthenticated("cannot sign in: this credential no longer has access to the cluster");
+            }
+            String secret = sessions.open(owner);
+            exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=" + secret + COOKIE_ATTRIBUTES)
+                    .noStore();
+            return session(user, secret);
+        });
     }
 
     /**
@@ -143,9 +145,8 @@ final class WebUiSessionResource {
         SignInAttempt attempt = attempt(exchange, WebUiSessionStore.newSecret());
         String cookie = ATTEMPT_COOKIE + "=" + attempt.secret() + "; Max-Age=" + ATTEMPT_SECONDS + COOKIE_ATTRIBUTES;
         exchange.header("Set-Cookie", cookie);
-        CompletableFuture<URI> url =
-                CompletableFuture.supplyAsync(() -> oidc.authorizationUri(attempt), oidc.executor());
-        support.respondAsync(exchange, url, 200, uri -> new SignInOptions(null, provider, uri.toString()));
+        CompletableFuture<URI> url = oidc.authorizationUri(attempt);
+        support.respondInline(exchange, url, 200, uri -> new SignInOptions(null, provider, uri.toString()));
     }
 
     private IdentityProviderInfo signInOptions(IdentityProvider provider) {
@@ -177,16 +178,17 @@ final class WebUiSessionResource {
 
     void redeem(RestExchange exchange) {
         SignInRequest body = exchange.parseBody(SignInRequest.class);
-        CompletableFuture<SessionInfo> opened = CompletableFuture.supplyAsync(
-                () -> startSession(
-                        exchange, body.state() == null ? redeemLink(body) : redeemAuthorizationCode(exchange, body)),
-                body.state() == null ? Runnable::run : oidc.executor());
+        CompletableFuture<SessionInfo> opened = CompletableFuture.completedFuture(body)
+                .thenCompose(request -> request.state() == null
+                        ? CompletableFuture.completedFuture(redeemLink(request))
+                        : redeemAuthorizationCode(exchange, request))
+                .thenCompose(owner -> startSession(exchange, owner));
         CompletableFuture<SessionInfo> audited = opened.whenComplete((session, failure) -> {
             if (failure != null) {
                 auth.recordRejection(exchange.caller(), "POST /v1/sign-in");
             }
         });
-        support.respondAsync(exchange, audited, 201, session -> session);
+        support.respondInline(exchange, audited, 201, session -> session);
     }
 
     private WebUiSessionStore.SessionOwner redeemLink(SignInRequest body) {
@@ -195,7 +197,8 @@ final class WebUiSessionResource {
                         "sign-in link has expired or was already used; run 'fabric operator login' to create another"));
     }
 
-    private WebUiSessionStore.SessionOwner redeemAuthorizationCode(RestExchange exchange, SignInRequest body) {
+    private CompletableFuture<WebUiSessionStore.SessionOwner> redeemAuthorizationCode(
+            RestExchange exchange, SignInRequest body) {
         String secret = exchange.cookie(ATTEMPT_COOKIE);
         SignInAttempt attempt = secret == null ? null : attempt(exchange, secret);
         if (attempt == null
@@ -203,7 +206,7 @@ final class WebUiSessionResource {
                 || body.code().isBlank()) {
             throw unauthenticated("sign-in has expired or was not started in this browser; sign in again");
         }
-        return oidc.redeem(attempt, body.code());
+        return oidc.redeem(attempt, body.code(), exchange.caller().remoteAddress());
     }
 
     private static ProblemDetailsException unauthenticated(String detail) {

@@ -47,7 +47,7 @@ export function mount(container) {
       ["No.", "Time", "Actor", "Action", "Subject", "Outcome", "Detail"],
       items.map((entry) => [String(entry.number),
         el("span", { class: "mono" }, entry.time.replace("T", " ").replace(/\.\d+Z$|Z$/, "Z")),
-        el("span", {}, displayName(entry.actor.id), el("small", {}, entry.actor.kind.toLowerCase() + (entry.actor.from ? ` from ${entry.actor.from}` : ""))),
+        el("span", {}, entry.actor.user ? userLabel(entry.actor.user) : displayName(entry.actor.id), el("small", {}, entry.actor.kind.toLowerCase() + (entry.actor.from ? ` from ${entry.actor.from}` : ""))),
         entry.action, displayName(entry.subject),
         entry.outcome === "accepted" ? status("accepted") : el("span", { class: "status refused" }, entry.outcome),
         entry.detail]),
@@ -62,4 +62,8 @@ export function mount(container) {
       }
     },
   };
+}
+
+function userLabel(user) {
+  return `${user.access.toLowerCase()}:${user.name} (${user.subject})`;
 }

@@ -77,6 +77,7 @@ final class TestManager implements AutoCloseable {
     private final Instant startedAt = clock.instant();
     final FaultInjectingLog log = new FaultInjectingLog(new InMemoryReplicatedLog());
     final RestApiDependencies context;
+    final RestService service;
     final SSLContext managerTls;
     final OperatorCredential operator = OperatorCredential.generate();
     private final ServerSettings settings = TestCluster.settings("m1");
@@ -128,12 +129,13 @@ final class TestManager implements AutoCloseable {
         X509Certificate certificate = keyring.ca()
                 .issueNode(keyPair.getPublic(), new NodeIdentity(cluster, NodeRole.MGMT, self), clock.instant());
         managerTls = TlsContexts.context(keyPair.getPrivate(), certificate, ca, trust());
+        service = new RestService(
+                context,
+                stallTimeout,
+                new RateLimiter(() -> 0, burst, AuthFilter.ANONYMOUS_PER_SECOND),
+                RestService.MAX_STREAMS);
         server = frontend.serve(
-                new RestService(
-                        context,
-                        stallTimeout,
-                        new RateLimiter(() -> 0, burst, AuthFilter.ANONYMOUS_PER_SECOND),
-                        RestService.MAX_STREAMS),
+                service,
                 new ReloadableKeyManager(keyPair.getPrivate(), certificate, TrustBundle.of(ca)),
                 new PermissiveClientTrustManager(ca),
                 settings);

@@ -1,8 +1,9 @@
 package io.wgfabric.javalin.http;
 
 import io.wgfabric.core.ratelimit.ClientIpNormalizer;
+import io.wgfabric.core.ratelimit.PerIpQuota;
+import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
-import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.rest.watch.FairConnectionLimiter;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
@@ -18,8 +19,10 @@ import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.io.ssl.SslConnection.SslEndPoint;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
 import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +38,8 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
     private static final String REQUEST_ATTRIBUTE = ConnectionLimitEnforcer.class.getName() + ".request";
 
     private final ConnectionLimits limits;
-    private final RestService service;
+    private final RequestHandler handler;
+    private final Runnable onDropped;
     private final Map<EndPoint, ClientConnection> clients = new ConcurrentHashMap<>();
 
     /** Unauthenticated connections, grouped by source address. */
@@ -44,14 +48,17 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
     /** The authenticated connections, grouped by client identity. A client is a node or an API user. */
     private final FairConnectionLimiter<ClientConnection> authenticated;
 
-    /** The memory held by responses that clients have not read yet, in KiB. */
-    private final PerIpQuota responseBuffers = new PerIpQuota(
-            ConnectionLimits.MAX_UNREAD_KIB, ConnectionLimits.MAX_UNREAD_KIB / ConnectionLimits.SOURCE_SHARE_DIVISOR);
+    /** The memory held by responses that authenticated clients have not read yet, in KiB. */
+    private final PerIpQuota responseBuffers = ConnectionLimits.quota(ConnectionLimits.MAX_UNREAD_KIB);
 
-    ConnectionLimitEnforcer(Handler next, ConnectionLimits limits, RestService service) {
+    private final PerIpQuota anonymousResponseBuffers =
+            ConnectionLimits.quota(ConnectionLimits.MAX_ANONYMOUS_UNREAD_KIB);
+
+    ConnectionLimitEnforcer(Handler next, ConnectionLimits limits, RequestHandler handler, Runnable onDropped) {
         super(next);
         this.limits = limits;
-        this.service = service;
+        this.handler = handler;
+        this.onDropped = onDropped;
         unauthenticated = new FairConnectionLimiter<>(limits.maxUnauthenticated(), limits.maxUnauthenticated(), true);
         authenticated = new FairConnectionLimiter<>(limits.maxAuthenticated(), limits.maxPerPrincipal(), false);
     }
@@ -61,6 +68,19 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         return request.getAttribute(REQUEST_ATTRIBUTE) instanceof InFlightRequest inFlight
                 ? inFlight
                 : RestRequest.Connection.NOOP;
+    }
+
+    /** Applies the limits to a connector, and returns it. The server's other connectors are not affected. */
+    ServerConnector attach(ServerConnector connector) {
+        connector.setIdleTimeout(limits.idle().toMillis());
+        connector.addBean(this, false);
+        connector.addBean(new NetworkConnectionLimit(limits.maxConnections(), connector));
+        return connector;
+    }
+
+    /** Returns whether a request arrived through a connector whose limits are enforced. */
+    static boolean isLimited(Request request) {
+        return request.getAttribute(REQUEST_ATTRIBUTE) != null;
     }
 
     int unauthenticatedCount() {
@@ -100,7 +120,9 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         try {
             if (client != null
                     && event.getSSLEngine().getSession().getPeerCertificates() instanceof X509Certificate[] chain) {
-                service.memberId(chain).ifPresent(client::markAuthenticated);
+                var handshake = new RestRequest(
+                        "", "", null, name -> null, new byte[0], client.address, chain, RestRequest.Connection.NOOP);
+                handler.callerId(handshake).ifPresent(client::markAuthenticated);
             }
         } catch (SSLPeerUnverifiedException e) {
             // The client presented no certificate, which is normal for operators.
@@ -134,6 +156,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
     private final class InFlightRequest implements RestRequest.Connection {
         private final ClientConnection client;
         private final Scheduler.Task deadline;
+        private PerIpQuota buffers = anonymousResponseBuffers;
         private int heldKib;
         private boolean completed;
 
@@ -145,6 +168,11 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         @Override
         public void markAuthenticated(String id) {
             client.markAuthenticated(id);
+            synchronized (this) {
+                if (heldKib == 0) {
+                    buffers = responseBuffers;
+                }
+            }
         }
 
         @Override
@@ -155,7 +183,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         @Override
         public synchronized boolean tryReserve(int bytes) {
             int kib = bytes / 1024;
-            if (completed || !responseBuffers.tryAcquire(client.address, kib)) {
+            if (completed || !buffers.tryAcquire(client.address, kib)) {
                 return false;
             }
             heldKib += kib;
@@ -166,7 +194,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
             deadline.cancel();
             synchronized (this) {
                 completed = true;
-                responseBuffers.release(client.address, heldKib);
+                buffers.release(client.address, heldKib);
             }
             client.onRequestEnd();
         }
@@ -234,7 +262,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
 
         @Override
         public void onTimeoutExpired() {
-            service.recordDroppedConnection();
+            onDropped.run();
             endPoint.close();
         }
     }

@@ -1,5 +1,6 @@
 package io.wgfabric.javalin.http;
 
+import io.wgfabric.core.ratelimit.PerIpQuota;
 import io.wgfabric.manager.rest.RestService;
 import java.time.Duration;
 
@@ -19,7 +20,8 @@ import java.time.Duration;
  * @param maxUnauthenticated the maximum number of unauthenticated connections, beyond which the oldest is closed
  * @param maxAuthenticated the maximum number of connections from nodes and operators
  * @param maxPerPrincipal the maximum number of connections per node or operator
- * @param bodyKib the maximum memory for partially received request bodies, in KiB
+ * @param bodyKib the maximum memory for partially received request bodies, in KiB; as much again is reserved for
+ *     authenticated callers
  */
 public record ConnectionLimits(
         Duration firstRequest,
@@ -47,6 +49,9 @@ public record ConnectionLimits(
      */
     static final int MAX_UNREAD_KIB = HEAP_KIB / 4;
 
+    /** The separate limit for responses to anonymous requests, in KiB. */
+    static final int MAX_ANONYMOUS_UNREAD_KIB = HEAP_KIB / 16;
+
     public static final ConnectionLimits DEFAULT = new ConnectionLimits(
             Duration.ofSeconds(15),
             Duration.ofSeconds(2),
@@ -58,6 +63,10 @@ public record ConnectionLimits(
             RestService.MAX_STREAMS,
             64,
             HEAP_KIB / 16);
+
+    static PerIpQuota quota(int kib) {
+        return new PerIpQuota(kib, kib / SOURCE_SHARE_DIVISOR);
+    }
 
     Duration nextRequest() {
         return idle.plus(headers);

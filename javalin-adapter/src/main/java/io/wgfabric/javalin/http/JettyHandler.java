@@ -1,5 +1,6 @@
 package io.wgfabric.javalin.http;
 
+import io.wgfabric.core.ratelimit.PerIpQuota;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
@@ -36,6 +37,7 @@ final class JettyHandler extends Handler.Wrapper {
     private final RequestHandler handler;
     private final Duration bodyTimeout;
     private final PerIpQuota bodyBuffers;
+    private final PerIpQuota reservedBodyBuffers;
     private final Function<ProblemDetails, RestResponse> errorRenderer;
 
     JettyHandler(
@@ -47,7 +49,8 @@ final class JettyHandler extends Handler.Wrapper {
         this.handler = handler;
         this.errorRenderer = errorRenderer;
         bodyTimeout = limits.body();
-        bodyBuffers = new PerIpQuota(limits.bodyKib(), limits.bodyKib() / ConnectionLimits.SOURCE_SHARE_DIVISOR);
+        bodyBuffers = ConnectionLimits.quota(limits.bodyKib());
+        reservedBodyBuffers = ConnectionLimits.quota(limits.bodyKib());
     }
 
     @Override
@@ -71,7 +74,8 @@ final class JettyHandler extends Handler.Wrapper {
         long length = exchange.in().getLength();
         long maxBytes = length < 0 ? RequestHandler.MAX_BODY_BYTES : length;
         int kib = (int) (maxBytes / 1024) + 1;
-        if (!bodyBuffers.tryAcquire(remoteAddress, kib)) {
+        PerIpQuota buffers = acquireBuffer(exchange, kib);
+        if (buffers == null) {
             reject(exchange, 503);
             return;
         }
@@ -90,7 +94,7 @@ final class JettyHandler extends Handler.Wrapper {
         Thread reader = Thread.currentThread();
         var unused = body.orTimeout(bodyTimeout.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((bytes, failure) -> {
-                    bodyBuffers.release(remoteAddress, kib);
+                    buffers.release(remoteAddress, kib);
                     if (failure instanceof TimeoutException) {
                         reject(exchange, 408);
                     } else if (failure != null) {
@@ -101,6 +105,17 @@ final class JettyHandler extends Handler.Wrapper {
                         dispatchOnPool(exchange, bytes);
                     }
                 });
+    }
+
+    /** Returns the quota that was charged, or null if none has room. Anonymous callers cannot use the reserve. */
+    private @Nullable PerIpQuota acquireBuffer(JettyExchange exchange, int kib) {
+        if (bodyBuffers.tryAcquire(exchange.remoteAddress(), kib)) {
+            return bodyBuffers;
+        }
+        boolean authenticated = handler.callerId(exchange.request(new byte[0])).isPresent();
+        return authenticated && reservedBodyBuffers.tryAcquire(exchange.remoteAddress(), kib)
+                ? reservedBodyBuffers
+                : null;
     }
 
     /** Dispatches a request on the thread pool. The thread that read the body is shared by many connections. */

@@ -14,8 +14,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.eclipse.jetty.alpn.server.ALPNServerConnectionFactory;
@@ -23,7 +25,6 @@ import org.eclipse.jetty.http2.server.HTTP2ServerConnectionFactory;
 import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
-import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
@@ -74,10 +75,24 @@ public final class RestServer implements AutoCloseable {
 
     private static RestServer start(
             RestService service, SSLContext tls, InetSocketAddress address, ConnectionLimits limits) {
-        RequestHandler handler = request ->
-                isRootPage(request) ? CompletableFuture.completedFuture(redirectToWebUi()) : service.handle(request);
-        ConnectionLimitEnforcer guard =
-                new ConnectionLimitEnforcer(new JettyHandler("", handler, limits, service::reject), limits, service);
+        RequestHandler handler = new RequestHandler() {
+            @Override
+            public CompletionStage<RestResponse> handle(RestRequest request) {
+                return isRootPage(request)
+                        ? CompletableFuture.completedFuture(redirectToWebUi())
+                        : service.handle(request);
+            }
+
+            @Override
+            public Optional<String> callerId(RestRequest request) {
+                return service.callerId(request);
+            }
+        };
+        ConnectionLimitEnforcer guard = new ConnectionLimitEnforcer(
+                new JettyHandler("", handler, limits, service::reject),
+                limits,
+                service,
+                service::recordDroppedConnection);
         service.registerUnauthenticatedGauge(guard::unauthenticatedCount);
         Javalin javalin = Javalin.create(config -> {
             config.startup.showJavalinBanner = false;
@@ -93,13 +108,7 @@ public final class RestServer implements AutoCloseable {
                 server.setErrorHandler(new ProblemDetailsErrorHandler(service));
                 server.setHandler(guard);
             });
-            config.jetty.addConnector((server, http) -> {
-                ServerConnector connector = connector(server, http, tls, address);
-                connector.setIdleTimeout(limits.idle().toMillis());
-                connector.addBean(guard, false);
-                connector.addBean(new NetworkConnectionLimit(limits.maxConnections(), connector));
-                return connector;
-            });
+            config.jetty.addConnector((server, http) -> guard.attach(connector(server, http, tls, address)));
         });
         RestServer restServer = new RestServer(javalin, service);
         try {

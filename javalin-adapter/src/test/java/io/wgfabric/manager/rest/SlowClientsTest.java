@@ -259,10 +259,10 @@ class SlowClientsTest {
     }
 
     @Test
-    void rejectsBodiesWhileSourceBufferLimitIsReached() throws Exception {
+    void rejectsOnlyAnonymousBodiesWhileSourceBufferLimitIsReached() throws Exception {
         int limit = 3;
         try (TestManager limited = TestManager.start(RestServer.frontend(smallLimits(100, limit)))) {
-            TestRestClient normal = limited.operatorClient();
+            TestRestClient normal = limited.anonymousClient();
             assertStatus(200, normal.send("GET", "/readyz"));
             RawSocketClient slow = RawSocketClient.http2(limited, NO_SETTINGS);
             byte[] post = RawSocketClient.headerBlock("POST", "/v1/join");
@@ -274,11 +274,12 @@ class SlowClientsTest {
             await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(IOException.class)
                     .until(() -> normal.send("POST", "/v1/tokens", "{}").status() == 503);
+            assertStatus(400, limited.operatorClient().send("POST", "/v1/tokens", "{}"));
             assertStatus(200, normal.send("GET", "/readyz"));
             slow.close();
             await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(IOException.class)
-                    .until(() -> normal.send("POST", "/v1/tokens", "{}").status() == 400);
+                    .until(() -> normal.send("POST", "/v1/tokens", "{}").status() == 401);
         }
     }
 

@@ -3,6 +3,7 @@ package io.wgfabric.core.state.model;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.security.Actor;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -105,6 +106,11 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
                 entry.detail()));
         if (entry.manager() != null) {
             fields.add(entry.manager());
+        }
+        Actor.User user = entry.actor().user();
+        if (user != null) {
+            fields.addAll(List.of(
+                    user.issuer(), user.subject(), user.name(), user.access().name()));
         }
         List<byte[]> parts = new ArrayList<>();
         parts.add(previousHash.toArray());

@@ -29,7 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Executor;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,35 +118,29 @@ public final class AuthFilter {
      * @param session the session cookie, used only if there is no {@code Authorization} header
      * @param skipRateLimit whether {@link #rateLimitAnonymous} does not apply or is called later
      */
-    public ApiCallerIdentity authenticate(
+    public CompletableFuture<ApiCallerIdentity> authenticate(
             X509Certificate @Nullable [] chain,
             @Nullable String authorization,
             @Nullable String session,
             String remote,
             boolean skipRateLimit) {
-        ApiCallerIdentity caller = resolveCaller(chain, authorization, session, remote);
-        if (!skipRateLimit) {
-            rateLimitAnonymous(caller);
-        }
-        if (caller instanceof ApiCallerIdentity.Member member
-                && !member.node().isManager()
-                && !nodeLimiter.tryAcquire(member.node().id().text())) {
-            throw rateLimited("too many requests from this node; retry later");
-        }
-        return caller;
+        return resolveCaller(chain, authorization, session, truncate(remote)).thenApply(caller -> {
+            if (caller instanceof ApiCallerIdentity.Member member) {
+                rateLimitNode(member.node());
+            } else if (caller instanceof ApiCallerIdentity.ExpiredNode expired
+                    && !expired.node().isManager()) {
+                rateLimitNode(expired.node());
+            } else if (!skipRateLimit) {
+                rateLimitAnonymous(caller);
+            }
+            return caller;
+        });
     }
 
-    /**
-     * Returns the executor on which to authenticate a request. This is a dedicated pool if authentication may block on
-     * the identity provider. An ID token counts toward the rate limit before it is verified.
-     */
-    public Executor executorFor(@Nullable String authorization, @Nullable String session, String remote) {
-        if (authorization != null && authorization.startsWith(ID_TOKEN_PREFIX)) {
-            rateLimitAnonymous(new ApiCallerIdentity.Anonymous(truncate(remote), null));
-            return oidc.executor();
+    private void rateLimitNode(Node node) {
+        if (!node.isManager() && !nodeLimiter.tryAcquire(node.id().text())) {
+            throw rateLimited("too many requests from this node; retry later");
         }
-        Optional<SessionOwner> owner = session == null ? Optional.empty() : sessions.find(session);
-        return owner.filter(SessionOwner::mayBlock).isPresent() ? oidc.executor() : Runnable::run;
     }
 
     private static String truncate(String remote) {
@@ -161,37 +155,57 @@ public final class AuthFilter {
         }
     }
 
-    public Optional<String> memberId(X509Certificate[] chain) {
-        return resolveCaller(chain, null, null, "") instanceof ApiCallerIdentity.Member member
-                ? Optional.of(member.node().id().text())
-                : Optional.empty();
-    }
-
-    private ApiCallerIdentity resolveCaller(
+    /** Returns the ID of the node or user whose credentials these are, if that is known without waiting. */
+    public Optional<String> callerId(
             X509Certificate @Nullable [] chain,
             @Nullable String authorization,
             @Nullable String session,
             String remote) {
-        String remoteAddress = truncate(remote);
-        FabricStateView view = fabric.view();
+        return resolveCaller(chain, authorization, session, truncate(remote))
+                .thenApply(caller -> Optional.ofNullable(caller.id()))
+                .exceptionally(failure -> Optional.empty())
+                .getNow(Optional.empty());
+    }
+
+    private CompletableFuture<ApiCallerIdentity> resolveCaller(
+            X509Certificate @Nullable [] chain,
+            @Nullable String authorization,
+            @Nullable String session,
+            String remoteAddress) {
         if (authorization != null && authorization.startsWith(ID_TOKEN_PREFIX)) {
-            return oidc.authenticate(authorization.substring(BEARER_PREFIX.length()), remoteAddress);
+            return oidc.authenticate(
+                    authorization.substring(BEARER_PREFIX.length()),
+                    remoteAddress,
+                    () -> rateLimitAnonymous(new ApiCallerIdentity.Anonymous(remoteAddress, null)));
         }
+        return authorization == null && session != null
+                ? resolveSession(session, remoteAddress)
+                : CompletableFuture.completedFuture(resolveCredential(chain, authorization, remoteAddress));
+    }
+
+    private CompletableFuture<ApiCallerIdentity> resolveSession(String session, String remoteAddress) {
+        SessionOwner owner = sessions.find(session).orElse(null);
+        if (owner == null) {
+            return CompletableFuture.completedFuture(
+                    new ApiCallerIdentity.Anonymous(remoteAddress, "session has expired; sign in again"));
+        }
+        return owner.toCaller(remoteAddress).thenApply(caller -> {
+            if (caller instanceof ApiCallerIdentity.Anonymous) {
+                sessions.close(session);
+            }
+            return caller;
+        });
+    }
+
+    private ApiCallerIdentity resolveCredential(
+            X509Certificate @Nullable [] chain, @Nullable String authorization, String remoteAddress) {
+        FabricStateView view = fabric.view();
         if (authorization != null && authorization.startsWith(BEARER_PREFIX)) {
             return OperatorCredential.parse(authorization.substring(BEARER_PREFIX.length()))
                     .flatMap(credential -> view.operator(credential.id()).filter(credential::authenticates))
                     .<ApiCallerIdentity>map(operator -> new ApiCallerIdentity.OperatorUser(operator, remoteAddress))
                     .orElse(new ApiCallerIdentity.Anonymous(
                             remoteAddress, "operator credential is unknown, or it was revoked"));
-        }
-        if (session != null) {
-            ApiCallerIdentity caller = sessions.find(session)
-                    .map(owner -> owner.toCaller(remoteAddress))
-                    .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "session has expired; sign in again"));
-            if (caller instanceof ApiCallerIdentity.Anonymous) {
-                sessions.close(session);
-            }
-            return caller;
         }
         if (chain == null || chain.length == 0) {
             return new ApiCallerIdentity.Anonymous(remoteAddress, null);

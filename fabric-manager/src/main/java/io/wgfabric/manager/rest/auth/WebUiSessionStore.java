@@ -8,16 +8,17 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Base64;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Stores this manager's web UI sessions and sign-in links. They are held in memory, keyed by the hash of their secret,
  * and lost on restart. The owner is re-checked on every use, so revoking an operator ends its sessions on all managers.
- * Thread-safe.
+ * Thread-safe; lookups, which anyone can cause, do not take the store's lock.
  */
 public final class WebUiSessionStore {
     /** The session cookie's name. Its prefix restricts it to TLS and this host (RFC 6265bis section 4.1.3.2). */
@@ -46,14 +47,10 @@ public final class WebUiSessionStore {
          * Returns the session owner's current identity. Returns {@link ApiCallerIdentity.Anonymous} if the owner has
          * lost access.
          */
-        ApiCallerIdentity toCaller(String remoteAddress);
-
-        default boolean mayBlock() {
-            return false;
-        }
+        CompletableFuture<ApiCallerIdentity> toCaller(String remoteAddress);
     }
 
-    private record Session(SessionOwner owner, Instant openedAt, Instant lastUsedAt) {
+    private record Session(long number, SessionOwner owner, Instant openedAt, Instant lastUsedAt) {
         Instant expiresAt() {
             Instant idleDeadline = lastUsedAt.plus(IDLE_TIMEOUT);
             Instant deadline = openedAt.plus(MAX_LIFETIME);
@@ -65,10 +62,11 @@ public final class WebUiSessionStore {
 
     private final InstantSource clock;
 
-    /** Sessions by the hash of their secret, oldest first. */
-    private final Map<Bytes, Session> sessions = new LinkedHashMap<>();
+    /** Sessions by the hash of their secret. */
+    private final Map<Bytes, Session> sessions = new ConcurrentHashMap<>();
 
-    private final Map<Bytes, PendingLink> links = new HashMap<>();
+    private final Map<Bytes, PendingLink> links = new ConcurrentHashMap<>();
+    private long opened;
 
     public WebUiSessionStore(InstantSource clock) {
         this.clock = clock;
@@ -84,37 +82,45 @@ public final class WebUiSessionStore {
     public synchronized String open(SessionOwner owner) {
         Instant now = clock.instant();
         sessions.values().removeIf(session -> !now.isBefore(session.expiresAt()));
-        List<Bytes> owned = sessions.entrySet().stream()
-                .filter(entry -> entry.getValue().owner().id().equals(owner.id()))
-                .map(Map.Entry::getKey)
+        List<Session> owned = sessions.values().stream()
+                .filter(session -> session.owner().id().equals(owner.id()))
                 .toList();
         if (owned.size() >= MAX_PER_OWNER) {
-            sessions.remove(owned.get(0));
+            evictOldest(owned);
         } else if (sessions.size() >= MAX_SESSIONS) {
-            sessions.remove(sessions.keySet().iterator().next());
+            evictOldest(sessions.values());
         }
         String secret = newSecret();
-        sessions.put(hash(secret), new Session(owner, now, now));
+        sessions.put(hash(secret), new Session(opened++, owner, now, now));
         return secret;
     }
 
+    private void evictOldest(Collection<Session> candidates) {
+        long oldest = candidates.stream().mapToLong(Session::number).min().orElse(-1);
+        sessions.forEach((key, session) -> {
+            if (session.number() == oldest) {
+                sessions.remove(key);
+            }
+        });
+    }
+
     /** Returns the owner of an unexpired session and resets its idle timeout. */
-    synchronized Optional<SessionOwner> find(String secret) {
+    Optional<SessionOwner> find(String secret) {
         Instant now = clock.instant();
         Session renewed = sessions.computeIfPresent(
                 hash(secret),
                 (key, session) -> now.isBefore(session.expiresAt())
-                        ? new Session(session.owner(), session.openedAt(), now)
+                        ? new Session(session.number(), session.owner(), session.openedAt(), now)
                         : null);
         return Optional.ofNullable(renewed).map(Session::owner);
     }
 
     /** Returns when the session expires unless it is used again. */
-    public synchronized Optional<Instant> expiresAt(String secret) {
+    public Optional<Instant> expiresAt(String secret) {
         return Optional.ofNullable(sessions.get(hash(secret))).map(Session::expiresAt);
     }
 
-    public synchronized void close(String secret) {
+    public void close(String secret) {
         sessions.remove(hash(secret));
     }
 
@@ -130,7 +136,7 @@ public final class WebUiSessionStore {
     }
 
     /** Redeems a one-time sign-in link. Returns the link's owner, or empty if the link is used, expired or unknown. */
-    public synchronized Optional<SessionOwner> redeem(String code) {
+    public Optional<SessionOwner> redeem(String code) {
         return Optional.ofNullable(links.remove(hash(code)))
                 .filter(link -> clock.instant().isBefore(link.expiresAt()))
                 .map(PendingLink::owner);

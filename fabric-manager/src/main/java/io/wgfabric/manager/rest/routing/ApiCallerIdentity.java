@@ -81,16 +81,26 @@ public sealed interface ApiCallerIdentity {
         Operator.AccessLevel access();
     }
 
-    /** A user authenticated through OpenID Connect. {@code subject} is the provider's stable user ID. */
-    record OidcUser(String subject, String name, Operator.AccessLevel access, String remoteAddress) implements ApiUser {
+    /** A user authenticated through OpenID Connect. */
+    record OidcUser(Actor.User user, String remoteAddress) implements ApiUser {
         @Override
         public String id() {
-            return "person:" + subject;
+            return user.id();
+        }
+
+        @Override
+        public String name() {
+            return user.name();
+        }
+
+        @Override
+        public Operator.AccessLevel access() {
+            return user.access();
         }
 
         @Override
         public Actor actor() {
-            return Actor.user(access, name, remoteAddress);
+            return Actor.user(user, remoteAddress);
         }
     }
 

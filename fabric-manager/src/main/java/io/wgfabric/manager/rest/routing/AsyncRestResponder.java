@@ -47,7 +47,13 @@ public final class AsyncRestResponder {
 
     public <T> void respondAsync(
             RestExchange exchange, CompletionStage<T> stage, int status, Function<? super T, ?> body) {
-        exchange.completeAfter(onWorkerThread(stage).thenAccept(value -> exchange.sendJson(status, body.apply(value))));
+        respondInline(exchange, onWorkerThread(stage), status, body);
+    }
+
+    /** Responds on the thread that completes the stage, which keeps anonymous requests out of the worker queue. */
+    public <T> void respondInline(
+            RestExchange exchange, CompletionStage<T> stage, int status, Function<? super T, ?> body) {
+        exchange.completeAfter(stage.thenAccept(value -> exchange.sendJson(status, body.apply(value))));
     }
 
     /** Responds with a binary body. No size or time limit applies, so use this only for trusted callers. */
@@ -79,17 +85,11 @@ public final class AsyncRestResponder {
     }
 
     private <T> CompletableFuture<T> onWorkerThread(CompletionStage<T> stage) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        stage.whenCompleteAsync(
-                (value, failure) -> {
-                    if (failure == null) {
-                        result.complete(value);
-                    } else {
-                        result.completeExceptionally(failure);
-                    }
-                },
-                fabric.workers());
-        return result;
+        // A request that was rejected at once, such as a join with a forged token, does not enter the queue.
+        CompletableFuture<T> future = stage.toCompletableFuture();
+        return future.isCompletedExceptionally()
+                ? future
+                : future.whenCompleteAsync((value, failure) -> {}, fabric.workers());
     }
 
     /** Reads the latest cluster state, confirmed by a quorum. On timeout, returns the local state, marked as stale. */

@@ -1,4 +1,4 @@
-package io.wgfabric.javalin.http;
+package io.wgfabric.core.ratelimit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

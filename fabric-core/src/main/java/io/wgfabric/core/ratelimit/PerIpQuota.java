@@ -1,23 +1,22 @@
-package io.wgfabric.javalin.http;
+package io.wgfabric.core.ratelimit;
 
-import io.wgfabric.core.ratelimit.ClientIpNormalizer;
 import java.util.HashMap;
 import java.util.Map;
 
 /** Tracks resource usage against a total limit and a limit per source address. Thread-safe. */
-final class PerIpQuota {
+public final class PerIpQuota {
     private final int totalLimit;
     private final int perSourceLimit;
     private final Map<String, Integer> counts = new HashMap<>();
     private int total;
 
-    PerIpQuota(int totalLimit, int perSourceLimit) {
+    public PerIpQuota(int totalLimit, int perSourceLimit) {
         this.totalLimit = totalLimit;
         this.perSourceLimit = perSourceLimit;
     }
 
     /** Charges an amount to the quota of a source IP address. Returns false instead if that would exceed a limit. */
-    synchronized boolean tryAcquire(String address, int amount) {
+    public synchronized boolean tryAcquire(String address, int amount) {
         String source = ClientIpNormalizer.normalize(address);
         int sourceUsage = counts.getOrDefault(source, 0);
         if (amount > totalLimit - total || amount > perSourceLimit - sourceUsage) {
@@ -28,7 +27,7 @@ final class PerIpQuota {
         return true;
     }
 
-    synchronized void release(String address, int amount) {
+    public synchronized void release(String address, int amount) {
         total -= amount;
         counts.computeIfPresent(
                 ClientIpNormalizer.normalize(address), (source, count) -> count == amount ? null : count - amount);
