@@ -10,7 +10,7 @@
   </parent>
 
   <artifactId>examples</artifactId>
-  <description>Example application that embeds the library: a store for edge devices, on the JDK HTTP server, on Spring Boot, and on Javalin with jgroups-raft.</description>
+  <description>Example application that embeds the library: a store for edge devices, on Spring Boot, and on Javalin with either replication engine.</description>
 
   <properties>
     <!-- Spring needs commons-logging, which is banned in the library modules. -->

@@ -1,24 +1,9 @@
 package io.wgfabric.examples;
 
-import io.javalin.Javalin;
-import io.javalin.http.Context;
-import io.javalin.http.ForbiddenResponse;
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.javalin.http.FabricPlugin;
 import io.wgfabric.jgroups.JGroupsEngine;
 import io.wgfabric.manager.EmbeddedManager;
 
-/**
- * The shop of {@link JdkHttpsServerExample} on Javalin, replicated with jgroups-raft. Start it on each of three
- * machines with the same environment:
- *
- * <pre>
- * FABRIC_DATA=/var/lib/shop
- * SHOP_MEMBERS=10.0.0.1,10.0.0.2,10.0.0.3
- * SHOP_SECRET=…    from 'openssl rand -hex 32'; authenticates the members and encrypts replication
- * SHOP_KEY=…       the API key of the shop's staff
- * </pre>
- */
+/** The shop of {@link JavalinExample}, replicated with jgroups-raft. {@code SHOP_SECRET} also encrypts replication. */
 public final class JavalinJGroupsExample {
     private JavalinJGroupsExample() {}
 
@@ -26,46 +11,6 @@ public final class JavalinJGroupsExample {
         EmbeddedManager manager = CustomerProvisioningService.managerBuilder()
                 .engine(JGroupsEngine.tcp())
                 .start();
-        Runtime.getRuntime().addShutdownHook(new Thread(manager::close));
-        CustomerProvisioningService shop =
-                new CustomerProvisioningService(manager::fabric, CustomerProvisioningService.requireEnv("SHOP_KEY"));
-
-        Javalin.create(config -> {
-                    config.registerPlugin(new FabricPlugin(manager));
-                    config.routes.get("/healthz", context -> reportHealth(manager.status(), context));
-                    config.routes.before("/customers/*", context -> requireStaff(shop, context));
-                    config.routes.post("/customers/{customer}/orders/{order}/{boxes}", context -> sell(shop, context));
-                    config.routes.get("/customers/{customer}/boxes", context -> listBoxes(shop, context));
-                    config.routes.exception(RuntimeException.class, JavalinJGroupsExample::reportFailure);
-                })
-                .start();
-        var unused = manager.ready().thenRun(() -> System.out.println("Shop is ready."));
-    }
-
-    private static void reportHealth(EmbeddedManager.Status status, Context context) {
-        context.status(status.phase() == EmbeddedManager.Phase.READY ? 200 : 503)
-                .result(status.phase().name());
-    }
-
-    private static void requireStaff(CustomerProvisioningService shop, Context context) {
-        if (!shop.isStaff(context.header(CustomerProvisioningService.KEY_HEADER))) {
-            throw new ForbiddenResponse("missing or invalid Shop-Key header");
-        }
-    }
-
-    private static void sell(CustomerProvisioningService shop, Context context) {
-        int boxes = Integer.parseInt(context.pathParam("boxes"));
-        context.future(() -> shop.sell(context.pathParam("customer"), context.pathParam("order"), boxes)
-                .thenAccept(context::result)
-                .toCompletableFuture());
-    }
-
-    private static void listBoxes(CustomerProvisioningService shop, Context context) {
-        context.contentType("application/json")
-                .result(Json.mapper().writeValueAsString(shop.boxes(context.pathParam("customer"))));
-    }
-
-    private static void reportFailure(RuntimeException failure, Context context) {
-        context.status(CustomerProvisioningService.statusOf(failure)).result(String.valueOf(failure.getMessage()));
+        JavalinExample.serve(manager);
     }
 }

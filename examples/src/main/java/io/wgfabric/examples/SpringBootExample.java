@@ -22,7 +22,7 @@ import org.springframework.web.server.ResponseStatusException;
 
 /**
  * Shows how to embed a manager in a Spring Boot application. The application is an online shop with the same routes as
- * {@link JdkHttpsServerExample}. Spring discovers the library's Jackson module automatically.
+ * {@link JavalinExample}. Spring discovers the library's Jackson module automatically.
  */
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableAutoConfiguration

@@ -109,7 +109,7 @@ class EmbeddingGuideTest {
     /** Runs the tutorial's program, joins a peer with the token that it prints, and lists the nodes over REST. */
     @Test
     @Tag("host")
-    void tutorialProgramAdmitsAPeer(@TempDir Path directory) throws IOException {
+    void tutorialProgramAdmitsAPeerDespiteIdleConnections(@TempDir Path directory) throws IOException {
         Path source = Files.writeString(directory.resolve("Shop.java"), onlyBlock(EMBED_TUTORIAL, "java"));
         var cluster = FabricCluster.of(1, 0)
                 .withEngine(FabricCluster.Engine.PROCESS)
@@ -120,10 +120,12 @@ class EmbeddingGuideTest {
                                 java(source.toString(), self.address().toString())));
         try (FabricCluster shop = cluster.start()) {
             String output = shop.manager().machine().output();
-            FakeJoiningPeer.join(
-                    directory,
-                    "web-1",
-                    findAll(Pattern.compile(JOIN_COMMAND + "(.*)"), output).get(0));
+            String token =
+                    findAll(Pattern.compile(JOIN_COMMAND + "(.*)"), output).get(0);
+            try (StalledClients stalled = new StalledClients(token)) {
+                stalled.stallHandshakes();
+                FakeJoiningPeer.join(directory, "web-1", token);
+            }
 
             String nodes = run(
                     ClientExample.class.getName(),

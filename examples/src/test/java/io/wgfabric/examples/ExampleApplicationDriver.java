@@ -17,12 +17,6 @@ import tools.jackson.databind.JsonNode;
 final class ExampleApplicationDriver {
     private static final String STAFF_KEY = "test staff key";
 
-    /**
-     * The JVM option that disables reverse DNS lookups. The JDK server would look up each client, but the test network
-     * has no DNS server.
-     */
-    private static final String NO_DNS_OPTION = "-Djdk.net.hosts.file=/etc/hosts";
-
     private ExampleApplicationDriver() {}
 
     /** Starts a cluster of the example shop application, with extra environment variables for each host. */
@@ -30,14 +24,13 @@ final class ExampleApplicationDriver {
             FabricCluster.Builder plan, Class<?> application, Function<Address, List<String>> extraEnvironment) {
         return plan.withEmbeddedApp("Shop is ready.", (self, members) -> {
                     String addresses = members.stream().map(Address::toString).collect(Collectors.joining(","));
-                    var jvmOptions = ExternalCommandRunner.args(JavaCommandLineBuilder.FAST_STARTUP, NO_DNS_OPTION);
                     return ExternalCommandRunner.args(
                             "env",
                             "SHOP_MEMBERS=" + addresses,
                             "SHOP_SECRET=" + "0123456789abcdef".repeat(2),
                             "SHOP_KEY=" + STAFF_KEY,
                             extraEnvironment.apply(self.address()),
-                            JavaCommandLineBuilder.forMainClass(jvmOptions, application));
+                            JavaCommandLineBuilder.forMainClass(JavaCommandLineBuilder.FAST_STARTUP, application));
                 })
                 .start();
     }

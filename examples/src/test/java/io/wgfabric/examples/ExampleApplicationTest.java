@@ -39,7 +39,7 @@ class ExampleApplicationTest {
 
     @Test
     void orderSurvivesCrashOfReceivingProcess(@TempDir Path directory) throws IOException {
-        try (FabricCluster shop = start(JdkHttpsServerExample.class, 3)) {
+        try (FabricCluster shop = start(JavalinExample.class, 3)) {
             String token = ExampleApplicationDriver.sell(shop.node("m1"), "acme", "4711", 1);
             shop.node("m1").kill();
             assertEquals(token, ExampleApplicationDriver.sell(shop.node("m2"), "acme", "4711", 1));

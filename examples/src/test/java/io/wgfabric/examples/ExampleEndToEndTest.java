@@ -25,7 +25,7 @@ class ExampleEndToEndTest {
     private static final int BOXES = Integer.getInteger("boxes", 10);
 
     @ParameterizedTest
-    @ValueSource(classes = {JdkHttpsServerExample.class, SpringBootExample.class})
+    @ValueSource(classes = {JavalinExample.class, SpringBootExample.class})
     void boxesJoinRotateKeysAndSurviveShopOutage(Class<?> application) {
         try (FabricCluster shop = ExampleApplicationDriver.start(
                 FabricCluster.of(3, 0).withRoutedNetwork(), application, self -> List.of())) {

@@ -17,7 +17,7 @@ final class FakeJoiningPeer {
         LocalNodeStore store = new LocalNodeStore(directory.resolve(name));
         var options = new JoinClient.JoinOptions(
                 token, NodeRole.PEER, new NodeName(name), null, 51820, 51821, null, null, List.of());
-        JoinClient.join(store, options, line -> {});
+        JoinClient.join(store, options);
         return store.identityStore();
     }
 }

@@ -34,9 +34,11 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.WebServer;
@@ -71,6 +73,7 @@ class HttpServerAdaptersTest {
                 Javalin server = Javalin.create(config -> {
                             config.registerPlugin(new FabricPlugin(manager));
                             config.routes.get("/own", context -> context.result("mine"));
+                            config.routes.post("/own", context -> context.result(context.body()));
                         })
                         .start();
                 yield server::stop;
@@ -119,6 +122,32 @@ class HttpServerAdaptersTest {
                 assertEquals(204, agent.status("DELETE", "/v1/nodes/box-1", ""));
                 assertTrue(nextUpdate(lines).contains("\"gone\""));
                 assertTrue(!lines.hasNext(), "the watch stream should end after the node is removed");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"TOMCAT,/v1/join", "TOMCAT,/v1/../own", "JAVALIN,/v1/join", "JAVALIN,/own"})
+    @Tag("embedding")
+    void stalledClientsDoNotBlockAJoin(ServerType serverType, String path, @TempDir Path directory) throws Exception {
+        try (EmbeddedManager manager = EmbeddedManager.builder(
+                        directory.resolve("m"), List.of("127.77.2.1"), "s".repeat(32))
+                .start()) {
+            AutoCloseable server = mount(serverType, manager);
+            var issued = manager.ready()
+                    .join()
+                    .tokens()
+                    .issue(
+                            Actor.application("test"),
+                            new RequestId("1"),
+                            CreateTokenRequest.builder().build());
+            String token = issued.toCompletableFuture().join().text();
+            try (server;
+                    StalledClients stalled = new StalledClients(token)) {
+                stalled.stallBodies(path);
+                stalled.stallHandshakes();
+
+                assertTrue(FakeJoiningPeer.join(directory, "box-1", token).hasJoined());
             }
         }
     }

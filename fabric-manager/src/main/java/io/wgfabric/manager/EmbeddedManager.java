@@ -140,7 +140,17 @@ public final class EmbeddedManager implements AutoCloseable {
 
     /** Returns the HTTP handler to mount at {@value RequestHandler#API_PREFIX}. It responds with 503 until ready. */
     public RequestHandler handler() {
-        return this::handle;
+        return new RequestHandler() {
+            @Override
+            public CompletionStage<RestResponse> handle(RestRequest request) {
+                return EmbeddedManager.this.handle(request);
+            }
+
+            @Override
+            public Optional<String> callerId(RestRequest request) {
+                return Optional.ofNullable(service).flatMap(current -> current.callerId(request));
+            }
+        };
     }
 
     public ManagerTlsConfig tls() {

@@ -5,6 +5,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -13,12 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a response through an HTTP server with blocking I/O. A thread is held only during a write, so many streams
- * share a small pool. Writes are aborted by interruption, the only way to stop one in the JDK's HTTP server.
+ * share a small pool. Anonymous clients have their own pool, because one that does not read holds a thread. Writes are
+ * aborted by interruption, the only way to stop one in the JDK's HTTP server.
  */
 final class BlockingResponseWriter implements RestResponse.StreamOutput {
     private static final int THREADS = 64;
     private static final long WRITE_TIMEOUT_SECONDS = 60;
     private static final ThreadPoolExecutor WRITERS = newWriterPool();
+    private static final ThreadPoolExecutor ANONYMOUS_WRITERS = newWriterPool();
 
     /** The output channel for one HTTP response. Methods block and are called sequentially. */
     interface ResponseChannel {
@@ -28,6 +31,17 @@ final class BlockingResponseWriter implements RestResponse.StreamOutput {
         void close();
     }
 
+    /** The connection of one request. It selects the pool that writes the response. */
+    static final class Client implements RestRequest.Connection {
+        private volatile Executor pool = ANONYMOUS_WRITERS;
+
+        @Override
+        public void markAuthenticated(String id) {
+            pool = WRITERS;
+        }
+    }
+
+    private final Executor pool;
     private final ResponseChannel channel;
     private final RestResponse response;
     private @Nullable OutputStream out;
@@ -38,7 +52,8 @@ final class BlockingResponseWriter implements RestResponse.StreamOutput {
     private @Nullable Thread writer;
     private boolean ended;
 
-    private BlockingResponseWriter(ResponseChannel channel, RestResponse response) {
+    private BlockingResponseWriter(ResponseChannel channel, RestResponse response, Executor pool) {
+        this.pool = pool;
         this.channel = channel;
         this.response = response;
     }
@@ -56,8 +71,8 @@ final class BlockingResponseWriter implements RestResponse.StreamOutput {
     }
 
     /** Sends a response and closes the channel, asynchronously. */
-    static void send(RestResponse response, ResponseChannel channel) {
-        BlockingResponseWriter output = new BlockingResponseWriter(channel, response);
+    static void send(RestResponse response, ResponseChannel channel, Client client) {
+        BlockingResponseWriter output = new BlockingResponseWriter(channel, response, client.pool);
         if (response.stream() == null) {
             output.write(ByteBuffer.wrap(response.body()), true, output::end);
         } else {
@@ -75,7 +90,7 @@ final class BlockingResponseWriter implements RestResponse.StreamOutput {
         }
         // Set the timeout on a copy: a future that completes before its task starts skips the task, and the task is
         // what closes the channel.
-        var unused = CompletableFuture.runAsync(() -> writeNow(bytes), WRITERS)
+        var unused = CompletableFuture.runAsync(() -> writeNow(bytes), pool)
                 .copy()
                 .orTimeout(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .whenComplete((sent, failure) -> callback.accept(failure));
@@ -120,7 +135,7 @@ final class BlockingResponseWriter implements RestResponse.StreamOutput {
         if (writer != null) {
             writer.interrupt();
         } else if (!writing) {
-            WRITERS.execute(channel::close);
+            pool.execute(channel::close);
         }
     }
 }

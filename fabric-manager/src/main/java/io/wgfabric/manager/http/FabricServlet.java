@@ -3,22 +3,29 @@ package io.wgfabric.manager.http;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.AsyncEvent;
 import jakarta.servlet.AsyncListener;
+import jakarta.servlet.ReadListener;
+import jakarta.servlet.ServletInputStream;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.cert.X509Certificate;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Serves a {@link RequestHandler} in a Jakarta Servlet container (tested with Tomcat 11). Map it to {@code /v1/*} in
- * the root context, with async support enabled. Thread-safe.
+ * the root context, with async support enabled. No container thread waits for a slow client. Thread-safe.
  */
 public final class FabricServlet extends HttpServlet {
     private static final long serialVersionUID = 1L;
+    private static final long BODY_TIMEOUT_SECONDS = 10;
 
     private final transient RequestHandler handler;
 
@@ -32,19 +39,64 @@ public final class FabricServlet extends HttpServlet {
         Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         headers.put("Host", in.getServerName() + ":" + in.getServerPort());
         Collections.list(in.getHeaderNames()).forEach(name -> headers.put(name, in.getHeader(name)));
-        RestRequest request = new RestRequest(
-                in.getMethod(),
-                in.getRequestURI(),
-                in.getQueryString(),
-                headers::get,
-                in.getInputStream().readNBytes(RequestHandler.MAX_BODY_BYTES + 1),
-                in.getRemoteAddr(),
+        String method = in.getMethod();
+        String path = in.getRequestURI();
+        String query = in.getQueryString();
+        String remoteAddress = in.getRemoteAddr();
+        X509Certificate[] certificates =
                 in.getAttribute("jakarta.servlet.request.X509Certificate") instanceof X509Certificate[] chain
                         ? chain
-                        : null,
-                RestRequest.Connection.NOOP);
+                        : null;
         ServletChannel channel = new ServletChannel(in.startAsync(), out);
-        handler.handle(request).thenAccept(response -> BlockingResponseWriter.send(response, channel));
+        var client = new BlockingResponseWriter.Client();
+        BodyReader reader = new BodyReader(in.getInputStream());
+        var unused = reader.body
+                .orTimeout(BODY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .thenCompose(body -> handler.handle(
+                        new RestRequest(method, path, query, headers::get, body, remoteAddress, certificates, client)))
+                .exceptionally(failure -> new RestResponse(
+                        failure.getCause() instanceof TimeoutException ? 408 : 400, Map.of(), new byte[0], null))
+                .thenAccept(response -> BlockingResponseWriter.send(response, channel, client));
+        in.getInputStream().setReadListener(reader);
+    }
+
+    /** Receives a request body without blocking, and stops one byte beyond the limit. */
+    private static final class BodyReader implements ReadListener {
+        private static final int CHUNK_BYTES = 4096;
+
+        final CompletableFuture<byte[]> body = new CompletableFuture<>();
+        private final ByteArrayOutputStream received = new ByteArrayOutputStream();
+        private final ServletInputStream in;
+
+        BodyReader(ServletInputStream in) {
+            this.in = in;
+        }
+
+        @Override
+        public void onDataAvailable() throws IOException {
+            byte[] chunk = new byte[CHUNK_BYTES];
+            while (!body.isDone() && in.isReady()) {
+                int length =
+                        in.read(chunk, 0, Math.min(chunk.length, RequestHandler.MAX_BODY_BYTES + 1 - received.size()));
+                if (length < 0) {
+                    return;
+                }
+                received.write(chunk, 0, length);
+                if (received.size() > RequestHandler.MAX_BODY_BYTES) {
+                    onAllDataRead();
+                }
+            }
+        }
+
+        @Override
+        public void onAllDataRead() {
+            body.complete(received.toByteArray());
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            body.completeExceptionally(failure);
+        }
     }
 
     /**

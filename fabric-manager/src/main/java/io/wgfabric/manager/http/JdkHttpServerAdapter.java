@@ -14,7 +14,11 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
-/** Serves a {@link RequestHandler} in the JDK's built-in HTTP server (module {@code jdk.httpserver}). Thread-safe. */
+/**
+ * Serves a {@link RequestHandler} in the JDK's built-in HTTP server (module {@code jdk.httpserver}), for tests. That
+ * server holds a thread for each slow client, so anyone who can connect can stop it. In production, use
+ * {@code FabricPlugin} or {@link FabricServlet}. Thread-safe.
+ */
 public final class JdkHttpServerAdapter implements HttpHandler {
     private final RequestHandler handler;
 
@@ -37,6 +41,7 @@ public final class JdkHttpServerAdapter implements HttpHandler {
 
     @Override
     public void handle(HttpExchange exchange) throws IOException {
+        var client = new BlockingResponseWriter.Client();
         RestRequest request = new RestRequest(
                 exchange.getRequestMethod(),
                 exchange.getRequestURI().getRawPath(),
@@ -45,9 +50,9 @@ public final class JdkHttpServerAdapter implements HttpHandler {
                 exchange.getRequestBody().readNBytes(RequestHandler.MAX_BODY_BYTES + 1),
                 exchange.getRemoteAddress().getAddress().getHostAddress(),
                 certificates(exchange),
-                RestRequest.Connection.NOOP);
+                client);
         handler.handle(request)
-                .thenAccept(response -> BlockingResponseWriter.send(response, new ExchangeChannel(exchange)));
+                .thenAccept(response -> BlockingResponseWriter.send(response, new ExchangeChannel(exchange), client));
     }
 
     private static X509Certificate @Nullable [] certificates(HttpExchange exchange) {
