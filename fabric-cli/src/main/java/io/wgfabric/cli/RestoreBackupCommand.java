@@ -1,5 +1,6 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.output.CountFormat.pluralize;
 import static java.util.Objects.requireNonNull;
 
 import io.wgfabric.api.common.Revision;
@@ -65,7 +66,8 @@ final class RestoreBackupCommand implements Callable<Integer> {
         PrintWriter out = commandLine.getOut();
         BackupRestorer.BackupSummary contents = restore.summary();
         out.println("Backup verified: cluster " + contents.cluster() + ", epoch " + contents.epoch() + ", revision "
-                + contents.revision() + ", " + contents.nodes() + " nodes, " + contents.tokens() + " tokens, managers "
+                + contents.revision() + ", " + pluralize(contents.nodes(), "node") + ", "
+                + pluralize(contents.tokens(), "token") + ", managers "
                 + String.join(", ", contents.managers()) + ".");
         out.println("State digest  " + contents.digest().hex());
         out.flush();

@@ -1,5 +1,7 @@
 package io.wgfabric.cli.admin;
 
+import static io.wgfabric.cli.output.CountFormat.pluralize;
+
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
@@ -80,10 +82,6 @@ public final class AccessPolicyCommand {
         int tests = effect.tests();
         return pluralize(effect.rules(), "rule") + (tests == 0 ? "" : ", " + pluralize(tests, "test") + " passed")
                 + ".\n" + formatImpact(effect);
-    }
-
-    private static String pluralize(int number, String noun) {
-        return number + " " + noun + (number == 1 ? "" : "s");
     }
 
     private static String formatImpact(PolicyImpact effect) {

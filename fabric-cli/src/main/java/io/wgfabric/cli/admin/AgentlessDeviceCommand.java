@@ -1,5 +1,7 @@
 package io.wgfabric.cli.admin;
 
+import static io.wgfabric.cli.output.CountFormat.pluralize;
+
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -376,8 +378,9 @@ public final class AgentlessDeviceCommand {
                         + " done so far. If interrupted, rerun the command to resume.");
                 importBatch(server, imported);
             }
-            String summary = "Imported " + count + " clients. Stop the old WireGuard server and forward its UDP port "
-                    + server.port() + " to one of the nodes listed above.\n";
+            String summary = "Imported " + pluralize(count, "client")
+                    + ". Stop the old WireGuard server and forward its UDP port " + server.port()
+                    + " to one of the nodes listed above.\n";
             printer.print(response, gateways -> formatGateways(gateways) + summary);
         }
 

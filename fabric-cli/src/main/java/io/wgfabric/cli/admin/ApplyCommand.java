@@ -1,5 +1,7 @@
 package io.wgfabric.cli.admin;
 
+import static io.wgfabric.cli.output.CountFormat.pluralize;
+
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.policy.AccessPolicy;
@@ -97,7 +99,7 @@ public final class ApplyCommand extends AbstractApiCommand {
     }
 
     private static String formatChangeCount(List<ConfigChangePlan.Step> steps) {
-        return steps.size() + (steps.size() == 1 ? " change" : " changes");
+        return pluralize(steps.size(), "change");
     }
 
     private void requirePassingPolicy(@Nullable AccessPolicy policy) throws IOException {

@@ -1,5 +1,7 @@
 package io.wgfabric.cli.admin;
 
+import static io.wgfabric.cli.output.CountFormat.pluralize;
+
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TimeFormat;
@@ -132,6 +134,6 @@ public final class MeshSettingsCommand {
                 + "\nKey rotation  "
                 + (seconds == null ? "on demand" : "every " + TimeFormat.formatDuration(Duration.ofSeconds(seconds)))
                 + "\nPSKs          " + (mesh.presharedKeys() ? "on" : "off")
-                + (pendingNodes == 0 ? "" : ", " + pendingNodes + " nodes pending key rotation") + '\n';
+                + (pendingNodes == 0 ? "" : ", " + pluralize(pendingNodes, "node") + " pending key rotation") + '\n';
     }
 }

@@ -3,6 +3,7 @@ package io.wgfabric.cli.doctor;
 import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
 import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
 import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
+import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.wire.ClusterTimeInfo;
@@ -260,7 +261,7 @@ final class ManagerHealthChecks {
         }
         if (findings.isEmpty()) {
             String digest = abbreviate(responding.get(0).digest());
-            String managers = responding.size() == 1 ? "1 manager" : responding.size() + " managers";
+            String managers = pluralize(responding.size(), "manager");
             findings.add(ok(STATE_CHECK, "revision " + newest.revision() + ", digest " + digest + " on " + managers));
         }
         return findings;
