@@ -61,7 +61,7 @@ final class KeptLabTest {
             Page page = browser.newPage(new HeadlessBrowser.DisplayProfile(1280, 800, false));
             page.navigate(find(LINK, lab.output()));
             assertThat(page.getByText("All nodes are healthy")).isVisible();
-            assertThat(page.locator("main")).containsText("p5");
+            assertThat(page.locator("main")).containsText("p6");
             assertThat(page.locator("main[aria-busy]")).hasCount(0);
             page.screenshot(new Page.ScreenshotOptions().setPath(SCREENSHOT));
 

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -29,7 +30,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -273,7 +273,8 @@ public final class FabricCluster implements AutoCloseable {
     private final Builder config;
     private final TestNetwork network;
     private final List<FabricNode> nodes = new CopyOnWriteArrayList<>();
-    private final Map<NodeRole, Integer> nodeCounts = new ConcurrentHashMap<>();
+    private final Map<NodeRole, Integer> nodeCounts = new EnumMap<>(NodeRole.class);
+    private final Map<String, Integer> nameCounts = new HashMap<>();
     private @Nullable JoinToken peerToken;
     private @Nullable RestClient restClient;
 
@@ -352,8 +353,17 @@ public final class FabricCluster implements AutoCloseable {
 
     /** Creates a node on a new machine without starting it. Nodes are named {@code m1}, {@code p1} and so on. */
     public FabricNode createNode(NodeRole role) {
-        int number = nodeCounts.merge(role, 1, Integer::sum);
-        return createNode(role, network.add((role == NodeRole.MGMT ? "m" : "p") + number, role, number));
+        return createNumberedNode(role, role == NodeRole.MGMT ? "m" : "p");
+    }
+
+    private FabricNode createNumberedNode(NodeRole role, String namePrefix) {
+        int number;
+        String name;
+        synchronized (nodeCounts) {
+            number = nodeCounts.merge(role, 1, Integer::sum);
+            name = namePrefix + nameCounts.merge(namePrefix, 1, Integer::sum);
+        }
+        return createNode(role, network.add(name, role, number));
     }
 
     /** Creates a node on the given machine without starting it. The node has the same name as the machine. */
@@ -410,6 +420,14 @@ public final class FabricCluster implements AutoCloseable {
     public FabricNode addPeer(JoinToken token, List<FabricNode> pingTargets) {
         FabricNode peer = createNode(NodeRole.PEER);
         return start(peer, token, pingTargets.stream().map(FabricNode::v4).toList());
+    }
+
+    /**
+     * Starts a peer whose join should be rejected with {@link NodeStartupException}. Such peers are named x1, x2 and so
+     * on, so that they leave no gap in the names of the others.
+     */
+    public FabricNode attemptJoin(JoinToken token) {
+        return start(createNumberedNode(NodeRole.PEER, "x"), token, List.of());
     }
 
     public List<FabricNode> addPeers(int count) {

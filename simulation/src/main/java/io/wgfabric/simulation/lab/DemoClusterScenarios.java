@@ -115,7 +115,7 @@ public final class DemoClusterScenarios {
                     passed,
                     "the join tokens admitted " + useCounts.get(0) + " of " + (managers - 1) + " managers and "
                             + useCounts.get(1) + " of " + peers + " peers");
-            return "p" + (peers + 1) + ": token used up, p" + (peers + 2) + ": wrong role";
+            return "one used up, one for the wrong role";
         });
         checkFullMesh("Full mesh after the joins");
         step("   Check WireGuard handshakes", this::checkHandshakes);
@@ -259,7 +259,7 @@ public final class DemoClusterScenarios {
     private void expectJoinRejected(String description, JoinToken token, String reason) {
         String name = "A join with " + description + " must be rejected";
         try {
-            FabricNode joined = fabric.addPeer(token, List.of());
+            FabricNode joined = fabric.attemptJoin(token);
             report.check(name, false, "Expected the join to be rejected, but " + joined + " joined the cluster");
         } catch (NodeStartupException e) {
             TestHost machine = e.node().machine();
