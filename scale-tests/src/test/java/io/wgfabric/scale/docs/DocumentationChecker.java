@@ -27,6 +27,9 @@ final class DocumentationChecker {
     private static final Pattern TESTED_BY = Pattern.compile("<!--\\s*tested by:(.*?)-->", Pattern.DOTALL);
     private static final List<String> LANGUAGES = List.of("java", "yaml", "json", "xml", "text", "mermaid", "sh");
 
+    /** Matches the words and options of a command, except for values that vary: numbers and capitalized names. */
+    private static final Pattern COMMAND_WORD = Pattern.compile("-+[A-Za-z]+|(?<![A-Za-z])[a-z]+");
+
     private final Path root;
     private final Path docs;
     private final List<Path> files;
@@ -97,16 +100,15 @@ final class DocumentationChecker {
         return words;
     }
 
-    /** Finds code blocks in a form that no test executes, and "tested by" comments that name no existing test. */
+    /** Finds code blocks in a form that no test executes, and "tested by" comments whose test does not run the block. */
     List<String> untestedCodeBlocks() {
         List<String> problems = new ArrayList<>();
         pages.forEach((file, page) -> {
-            if (file.startsWith(docs) || file.equals(root.resolve("README.md"))) {
-                for (Node node : page.nodes()) {
-                    checkForm(node)
-                            .or(() -> checkTestedBy(node))
-                            .ifPresent(message -> problems.add(problem(file, MarkdownPage.line(node), message)));
-                }
+            boolean fixedForms = file.startsWith(docs) || file.equals(root.resolve("README.md"));
+            for (Node node : page.nodes()) {
+                checkTestedBy(file, node)
+                        .or(() -> fixedForms ? checkForm(node) : Optional.empty())
+                        .ifPresent(message -> problems.add(problem(file, MarkdownPage.line(node), message)));
             }
         });
         return problems;
@@ -131,22 +133,46 @@ final class DocumentationChecker {
         return Optional.empty();
     }
 
-    private Optional<String> checkTestedBy(Node node) {
-        return TESTED_BY
-                .matcher(MarkdownPage.html(node))
-                .results()
-                .flatMap(comment -> Pattern.compile(",").splitAsStream(comment.group(1)))
-                .map(String::strip)
-                .filter(test -> !isScriptOrTestClass(test))
+    /** The named script or test must either read the page, or contain each command of the block. */
+    private Optional<String> checkTestedBy(Path page, Node node) {
+        Matcher comment = TESTED_BY.matcher(MarkdownPage.html(node));
+        if (!comment.find()) {
+            return Optional.empty();
+        }
+        String test = comment.group(1).strip();
+        Optional<String> source = files.stream()
+                .filter(file -> test.endsWith("Test") ? file.endsWith(test + ".java") : file.equals(root.resolve(test)))
                 .findFirst()
-                .map(test -> "'" + test + "' is neither a script nor a test class");
+                .map(file -> withoutComments(RepositoryFiles.read(file)));
+        if (source.isEmpty() || !(node.getNext() instanceof FencedCodeBlock block)) {
+            return Optional.of("the comment must name a script or test class, and precede a fenced block");
+        }
+        if (source.get().contains(root.relativize(page).toString())) {
+            return Optional.empty();
+        }
+        return withoutComments(block.getLiteral())
+                .replace("&&", "\n")
+                .lines()
+                .filter(command -> source.get().lines().noneMatch(line -> containsCommand(line, command)))
+                .findFirst()
+                .map(command -> test + " does not run: " + command.strip());
     }
 
-    /** A script may be followed by its arguments, as in {@code .ci/full kernel}. */
-    private boolean isScriptOrTestClass(String test) {
-        Path script = root.resolve(test.split(" ", 2)[0]);
-        return (files.contains(script) && RepositoryFiles.read(script).startsWith("#!"))
-                || (test.endsWith("Test") && files.stream().anyMatch(file -> file.endsWith(test + ".java")));
+    /** Removes shell and Java comments, and joins continued lines. */
+    private static String withoutComments(String code) {
+        return code.replaceAll("(?m)(^| )(#|//|/?\\*+) .*|\\\\\n", "");
+    }
+
+    /** Returns whether a line has a command's words in order. It may add others, such as options and directories. */
+    private static boolean containsCommand(String line, String command) {
+        Deque<String> missing = new ArrayDeque<>();
+        COMMAND_WORD.matcher(command).results().forEach(word -> missing.add(word.group()));
+        for (Matcher word = COMMAND_WORD.matcher(line); word.find(); ) {
+            if (word.group().equals(missing.peek())) {
+                missing.remove();
+            }
+        }
+        return missing.isEmpty();
     }
 
     private static List<MarkdownPage.Reference> relativeLinks(MarkdownPage page) {

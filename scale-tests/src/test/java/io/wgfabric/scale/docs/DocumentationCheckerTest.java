@@ -82,10 +82,30 @@ final class DocumentationCheckerTest {
     }
 
     @Test
+    void findsCommandsThatTheNamedScriptDoesNotRun() throws IOException {
+        write(
+                "check",
+                "# apt purge a, as in comment.md",
+                "quiet apt -y \\",
+                "  install a_$version.deb",
+                "follow read.md");
+        String start = "<!-- tested by: check -->\n```sh";
+        write("good.md", start, "apt install a_1.0.deb  # as root", "```");
+        write("read.md", start, "make", "```");
+        write("comment.md", start, "apt install a && apt purge a", "```");
+        write("option.md", start, "apt install --reinstall a", "```");
+
+        assertEquals(
+                List.of(
+                        "comment.md:1: check does not run: apt purge a",
+                        "option.md:1: check does not run: apt install --reinstall a"),
+                new DocumentationChecker(root).untestedCodeBlocks());
+    }
+
+    @Test
     void findsCodeBlocksThatNoTestExecutes() throws IOException {
-        write(".ci/packages", "#!/bin/sh");
         write("src/InstallTest.java");
-        write(DOCS + "good.md", "    m1$ id", "", "<!-- tested by: .ci/packages deb, InstallTest -->", "```sh", "```");
+        write(DOCS + "good.md", "    m1$ id", "", "<!-- tested by: InstallTest -->", "```sh", "```");
         write(DOCS + "indented.md", "    fabric status");
         write(DOCS + "language.md", "```", "```");
         write(DOCS + "missing.md", "<!-- tested by: GoneTest -->", "```sh", "```");
