@@ -8,6 +8,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.commonmark.node.Code;
+import org.commonmark.node.FencedCodeBlock;
+import org.commonmark.node.IndentedCodeBlock;
+import org.commonmark.node.Node;
 
 /**
  * A {@code fabric} command that appears in a document, script or help text.
@@ -19,7 +24,6 @@ record CliExampleFromDocs(String location, List<String> arguments, boolean compl
     private static final Pattern COMMAND =
             Pattern.compile("(?<![\\w./@-])(?<!-u )(?:\\./|/usr/bin/)?fabric (?=[a-z-]+(?:[^\\w/-]|$))");
 
-    private static final Pattern CODE_SPAN = Pattern.compile("`([^`]+)`");
     private static final Pattern COMMAND_SUBSTITUTION = Pattern.compile("\\$\\((?!fabric)[^()]*\\)");
 
     /** Matches the end of a command in a shell script or in prose. Two spaces introduce an explanation. */
@@ -41,26 +45,26 @@ record CliExampleFromDocs(String location, List<String> arguments, boolean compl
     }
 
     /** Finds the {@code fabric} commands in the code blocks and code spans of a Markdown file. */
-    static List<CliExampleFromDocs> findInMarkdown(Path file) throws IOException {
+    static List<CliExampleFromDocs> findInMarkdown(Path file) {
         List<CliExampleFromDocs> commands = new ArrayList<>();
-        StringBuilder prose = new StringBuilder();
-        boolean fenced = false;
-        int lineNumber = 0;
-        for (String line : Files.readAllLines(file)) {
-            lineNumber++;
-            boolean fence = line.strip().startsWith("```");
-            fenced ^= fence;
-            if (fenced || line.startsWith("    ")) {
-                commands.addAll(findIn(file + ":" + lineNumber, line, true));
-            } else {
-                prose.append(fence ? "" : line).append(' ');
-            }
+        for (Node node : new MarkdownPage(file).nodes()) {
+            String block = node instanceof FencedCodeBlock fenced
+                    ? fenced.getLiteral()
+                    : node instanceof IndentedCodeBlock indented ? indented.getLiteral() : "";
+            block.lines().forEach(line -> commands.addAll(findIn(file + ":" + MarkdownPage.line(node), line, true)));
         }
-        Matcher spans = CODE_SPAN.matcher(prose);
-        while (spans.find()) {
-            commands.addAll(findIn(file.toString(), spans.group(1), false));
-        }
+        commands.addAll(findInProse(file));
         return commands;
+    }
+
+    /** Finds the {@code fabric} commands in the code spans of a Markdown file. */
+    static List<CliExampleFromDocs> findInProse(Path file) {
+        return new MarkdownPage(file)
+                .nodes().stream()
+                        .flatMap(node -> node instanceof Code span
+                                ? findIn(file + ":" + MarkdownPage.line(span), span.getLiteral(), false).stream()
+                                : Stream.empty())
+                        .toList();
     }
 
     /** Finds the {@code fabric} commands in a script or configuration file that use one of the given subcommands. */

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -19,11 +20,17 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
  * Checks that every {@code fabric} command in the documentation, deployment files and help text still parses. This
- * catches renamed commands and removed options. No command is executed.
+ * catches renamed commands and removed options. It also checks that {@link RunbookTest} runs the commands that
+ * hand-written pages mention in prose.
  */
 final class DocumentedCommandsTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final CommandLine PARSER = lenientParser();
+
+    /** The commands that a transcript cannot run. */
+    private static final List<String> RUN_BY_OTHER_TESTS = List.of(
+            "fabric lab --keep", // KeptLabTest
+            "fabric operator login --manager HOST --pin PIN"); // KeycloakSignInTest
 
     private static List<CommandLine> withSubcommands(CommandLine command) {
         List<CommandLine> commands = new ArrayList<>(List.of(command));
@@ -71,16 +78,60 @@ final class DocumentedCommandsTest {
         return file.toString().endsWith(".md");
     }
 
-    @Test
-    void commandsInDocumentationParse() throws IOException {
-        List<CliExampleFromDocs> mentions =
-                new ArrayList<>(CliExampleFromDocs.findInMarkdown(ROOT.resolve("README.md")));
-        for (Path file : Stream.concat(files("docs").stream(), files("deploy").stream())
-                .filter(DocumentedCommandsTest::isMarkdown)
-                .toList()) {
-            mentions.addAll(CliExampleFromDocs.findInMarkdown(file));
+    private static Stream<Path> pages() {
+        return Stream.concat(
+                Stream.of(ROOT.resolve("README.md")),
+                Stream.of("docs", "deploy", "dist")
+                        .flatMap(directory -> RepositoryFiles.list(ROOT.resolve(directory)).stream())
+                        .filter(DocumentedCommandsTest::isMarkdown));
+    }
+
+    /** Returns the subcommands and the option names of a command, without their values. */
+    private static Set<String> signature(CliExampleFromDocs command) {
+        Set<String> names = new HashSet<>();
+        CommandLine current = PARSER;
+        for (String argument : command.arguments()) {
+            CommandLine subcommand = current.getSubcommands().get(argument);
+            if (subcommand != null) {
+                current = subcommand;
+                names.add(current.getCommandSpec().qualifiedName());
+            } else if (argument.startsWith("-")) {
+                names.add(argument.split("=", 2)[0]);
+            }
         }
-        assertAllParse(mentions, 100);
+        return names;
+    }
+
+    @Test
+    void commandsInDocumentationParse() {
+        assertAllParse(
+                pages().flatMap(page -> CliExampleFromDocs.findInMarkdown(page).stream())
+                        .toList(),
+                100);
+    }
+
+    @Test
+    void commandsInProseAreExecuted() throws IOException {
+        List<String> lines = new ArrayList<>(RUN_BY_OTHER_TESTS);
+        for (Path page : Stream.concat(RunbookTest.pages().stream(), RunbookTest.drills().stream())
+                .toList()) {
+            MarkdownCommandParser.read(page).entries().forEach(entry -> lines.add(entry.command()));
+        }
+        List<Set<String>> executed = lines.stream()
+                .flatMap(line -> CliExampleFromDocs.findIn("transcript", line, true).stream())
+                .map(DocumentedCommandsTest::signature)
+                .toList();
+        List<CliExampleFromDocs> mentions = pages().filter(page -> new MarkdownPage(page).handWrittenWords() > 0)
+                .flatMap(page -> CliExampleFromDocs.findInProse(page).stream())
+                .toList();
+
+        List<String> missing = mentions.stream()
+                .filter(mention -> executed.stream().noneMatch(command -> command.containsAll(signature(mention))))
+                .map(mention -> mention.location() + ": fabric " + String.join(" ", mention.arguments()))
+                .toList();
+
+        assertTrue(mentions.size() >= 50, "found only " + mentions.size() + " commands");
+        assertEquals("", String.join("\n", missing), "no transcript runs these; add them to prose-commands-drill.md");
     }
 
     @Test

@@ -10,7 +10,6 @@ import io.wgfabric.scale.docs.MarkdownCommandParser.Step;
 import io.wgfabric.scale.docs.ShellTranscriptRunner.StepResult;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -34,13 +32,19 @@ final class RunbookTest {
     private final Map<Entry, Entry> updatedEntries = new HashMap<>();
 
     static List<Path> pages() throws IOException {
+        return transcripts(Stream.concat(
+                Stream.of(Path.of("..", "README.md")), RepositoryFiles.list(Path.of("..", "docs")).stream()));
+    }
+
+    static List<Path> drills() throws IOException {
+        return transcripts(RepositoryFiles.list(Path.of("src", "test", "resources")).stream());
+    }
+
+    private static List<Path> transcripts(Stream<Path> files) throws IOException {
         List<Path> pages = new ArrayList<>();
-        try (Stream<Path> docs = Files.walk(Path.of("..", "docs"))) {
-            Stream<Path> files = Stream.concat(Stream.of(Path.of("..", "README.md")), docs);
-            for (Path file : files.filter(RunbookTest::isSelected).sorted().toList()) {
-                if (!MarkdownCommandParser.read(file).entries().isEmpty()) {
-                    pages.add(file);
-                }
+        for (Path file : files.filter(RunbookTest::isSelected).toList()) {
+            if (!MarkdownCommandParser.read(file).entries().isEmpty()) {
+                pages.add(file);
             }
         }
         return pages;
@@ -58,9 +62,10 @@ final class RunbookTest {
     }
 
     @Tag("drills")
-    @Test
-    void recoversFromLossOfEachDiskAndOfAllDisks() throws IOException {
-        runPage(Path.of("src", "test", "resources", "disk-loss-drill.md"));
+    @ParameterizedTest
+    @MethodSource("drills")
+    void commandOutputMatchesDrill(Path drill) throws IOException {
+        runPage(drill);
     }
 
     private void runPage(Path page) throws IOException {
