@@ -21,10 +21,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Enables IP forwarding and masquerading on a relay, subnet router or exit node. The {@link PacketFilter} decides which
+ * Enables IP forwarding on a relay, subnet router or exit node. The {@link PacketFilter} decides which
  * packets enter and leave the overlay.
  *
- * <p>Traffic from nodes to this node's subnets is masqueraded, so the subnets need no return route. An interface on which
+ * <p>An interface on which
  * the agent has {@linkplain ForwardingSysctls enabled forwarding} forwards only into the overlay, so that the host does
  * not become a router between its other networks. Level-triggered; runs on the reconcile thread.
  */
@@ -213,15 +213,6 @@ public final class ForwardingConfigurator {
                 forward.add(anyOf("iifname", quoted(restricted)), drop);
             }
         });
-        if (!config.localSubnets().isEmpty()) {
-            table.chain("source_nat")
-                    .add("type nat hook postrouting priority 100; policy accept;")
-                    .add("oifname " + overlay + " accept")
-                    .add("oifname \"lo\" accept")
-                    .add(table.in("saddr", config.pools()), table.in("daddr", config.localSubnets()), "masquerade")
-                    .add(table.in("daddr", config.sites()), "accept")
-                    .add(table.in("daddr", config.localSubnets()), "iifname " + overlay + " masquerade");
-        }
         return table.render();
     }
 

@@ -91,7 +91,25 @@ final class PacketFilterRenderer {
                         from(config.ownAddresses()),
                         to(config.forwarding().sites()),
                         "oifname != \"lo\" ct direction reply " + CHECK_REPLY);
+        if (!config.forwarding().localSubnets().isEmpty()) {
+            addSourceNat();
+        }
         return table.render();
+    }
+
+    /**
+     * Masquerades traffic from nodes to this node's subnets, and all traffic to the internet. NAT is decided on the first
+     * packet of a connection, so these rules must take effect together with those that accept it.
+     */
+    private void addSourceNat() {
+        Match toRoutes = to(config.forwarding().localSubnets());
+        table.chain("source_nat")
+                .add("type nat hook postrouting priority 100; policy accept;")
+                .add("oifname " + overlay + " accept")
+                .add("oifname \"lo\" accept")
+                .add(from(config.pools()), toRoutes, "masquerade")
+                .add(to(config.forwarding().sites()), "accept")
+                .add(toRoutes, "iifname " + overlay + " masquerade");
     }
 
     /** Handles packets that arrive through a tunnel. WireGuard has verified their source address. */

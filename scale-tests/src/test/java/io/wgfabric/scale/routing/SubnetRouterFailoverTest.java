@@ -40,6 +40,8 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
             String routerNamespace = router.host().namespace();
             ExternalCommandRunner.runChecked("sh", "-c", script, lan.namespace(), router.name(), routerNamespace);
             router.host().sh("ip addr add 10.3.1.$1/24 dev lan; ip link set lan up", routers.indexOf(router) + 1);
+            // One of the hosts forwards already, as it would with Docker.
+            router.host().sh("sysctl -w net.ipv4.ip_forward=$1", routers.indexOf(router));
             router.runCli("peer", "advertise-routes", SITE_SUBNET);
             System.out.print(cluster.manager().runCli("node", "routes", router, "--approve", SITE_SUBNET, "--standby"));
         }
