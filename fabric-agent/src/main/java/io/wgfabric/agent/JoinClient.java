@@ -137,7 +137,12 @@ public final class JoinClient {
                     request, store.pendingTlsKeys().getPublic());
             JoinResponse response = requestJoin(store, options, token, request, onWait);
             NodeId id = response.node().id();
-            LOGGER.log(Level.INFO, "Joined the cluster as {0} ({1}), request ID {2}", options.name(), id, recordedId);
+            LOGGER.log(
+                    Level.INFO,
+                    "Joined the cluster as {0} ({1}), request ID {2}",
+                    response.node().name(),
+                    id,
+                    recordedId);
             return response;
         } catch (ControlPlaneException e) {
             // Without a response the node may have been admitted. Keep the files so that rerunning the command resumes

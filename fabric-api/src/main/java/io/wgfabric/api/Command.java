@@ -150,7 +150,10 @@ public sealed interface Command {
         }
     }
 
-    /** Approves a pending node, which adds it to the mesh. */
+    /**
+     * Approves a node and its name. A pending node is added to the mesh. Policies, reservations and DNS records can refer
+     * to a name that a node chose for itself only after this command.
+     */
     record ApproveNode(NodeId node) implements Command {
         public ApproveNode {
             Objects.requireNonNull(node);
@@ -231,7 +234,7 @@ public sealed interface Command {
         }
     }
 
-    /** Renames a node and moves its address reservations to the new name. */
+    /** Renames a node and moves its address reservations to the new name, which counts as approved. */
     record RenameNode(NodeId node, NodeName name) implements Command {
         public RenameNode {
             Objects.requireNonNull(node);

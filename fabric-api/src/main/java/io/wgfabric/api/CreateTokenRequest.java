@@ -1,6 +1,7 @@
 package io.wgfabric.api;
 
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param notBefore when the token becomes valid, in ISO 8601; defaults to now
  * @param needsApproval whether joining nodes await an operator's approval
  * @param graceSeconds how long ephemeral nodes may be offline before they are removed
+ * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
  */
 public record CreateTokenRequest(
         String role,
@@ -29,7 +31,22 @@ public record CreateTokenRequest(
         @Nullable Boolean ephemeral,
         @Nullable Instant notBefore,
         @Nullable Boolean needsApproval,
-        @Nullable Long graceSeconds) {
+        @Nullable Long graceSeconds,
+        @Nullable NodeName name) {
+
+    /** Creates a request for a token whose nodes choose their own names. */
+    public CreateTokenRequest(
+            String role,
+            @Nullable Long ttlSeconds,
+            @Nullable Integer uses,
+            @Nullable List<String> tags,
+            @Nullable Address address,
+            @Nullable Boolean ephemeral,
+            @Nullable Instant notBefore,
+            @Nullable Boolean needsApproval,
+            @Nullable Long graceSeconds) {
+        this(role, ttlSeconds, uses, tags, address, ephemeral, notBefore, needsApproval, graceSeconds, null);
+    }
 
     /**
      * Returns a request for a join token that is valid immediately. It allows {@code uses} joins; 0 means unlimited.
@@ -47,7 +64,7 @@ public record CreateTokenRequest(
         List<String> allTags = Stream.concat(Stream.ofNullable(tags).flatMap(List::stream), Stream.of(tag))
                 .toList();
         return new CreateTokenRequest(
-                role, ttlSeconds, uses, allTags, address, ephemeral, notBefore, needsApproval, graceSeconds);
+                role, ttlSeconds, uses, allTags, address, ephemeral, notBefore, needsApproval, graceSeconds, name);
     }
 
     /** Builds a join token request. Values are validated against {@link ClusterLimits} when the token is issued. */
@@ -60,6 +77,7 @@ public record CreateTokenRequest(
         private @Nullable Instant notBefore;
         private @Nullable Boolean needsApproval;
         private @Nullable Long graceSeconds;
+        private @Nullable NodeName name;
 
         private Builder() {}
 
@@ -101,6 +119,12 @@ public record CreateTokenRequest(
             return this;
         }
 
+        /** Assigns the joining node's name, so that policies, reservations and DNS records can refer to it. */
+        public Builder name(NodeName nodeName) {
+            name = nodeName;
+            return this;
+        }
+
         /** Sets a fixed overlay address for the single node that joins. */
         public Builder address(Address fixedAddress) {
             address = fixedAddress;
@@ -135,7 +159,8 @@ public record CreateTokenRequest(
                     graceSeconds != null,
                     notBefore,
                     needsApproval,
-                    graceSeconds);
+                    graceSeconds,
+                    name);
         }
     }
 }

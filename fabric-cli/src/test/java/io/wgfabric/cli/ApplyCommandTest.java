@@ -20,6 +20,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig;
+import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.manager.server.ClusterTestBase;
@@ -84,6 +85,14 @@ class ApplyCommandTest extends ClusterTestBase {
         NodeClientFactory.of(store).call("PUT", path, new ApiRequests.SetRoutesRequest(routes), String.class);
     }
 
+    private String createToken(ManagerServer manager, String... options) {
+        String[] command = {"token", "create", "--role", "peer", "-o", "json"};
+        return Json.mapper()
+                .readTree(run(manager, 0, CapturedCliResult.concat(command, options)))
+                .path("token")
+                .asString();
+    }
+
     /** Sets up a cluster with two joined nodes. The configuration is applied before and after they join. */
     private void provision(ManagerServer manager, String text) throws IOException {
         String output = apply(manager, 0, text);
@@ -92,7 +101,8 @@ class ApplyCommandTest extends ClusterTestBase {
         String token = Files.readString(secretsDir(manager).resolve(tokenFile)).strip();
         assertFalse(output.contains(token));
         join(manager, "gw-1", token, "192.168.7.0/24", "10.0.0.0/16");
-        join(manager, "db-1", token, "192.168.7.0/24");
+        join(manager, "db-1", createToken(manager, "--name", "db-1"), "192.168.7.0/24");
+        run(manager, 0, "node", "approve", "gw-1");
         apply(manager, 0, text);
     }
 
@@ -147,7 +157,7 @@ class ApplyCommandTest extends ClusterTestBase {
         assertEquals(
                 new DnsSettings("fabric.internal", List.of(new DnsRecord(new NodeName("db"), "10.0.0.98"))),
                 state.dns());
-        assertTrue(view.tokens().stream().allMatch(token -> token.revoked() != null));
+        assertTrue(view.tokens().stream().allMatch(token -> token.revoked() != null || token.name() != null));
         assertEquals(Topology.HUB, state.meshSettings().topology());
     }
 
@@ -158,6 +168,8 @@ class ApplyCommandTest extends ClusterTestBase {
         String pool = "pools: [10.9.0.0/16]\n";
         Map<String, String> invalidConfigs = Map.of(
                 "policy:", "/policy has no value",
+                "dns: {domain: a.internal, records: {wpad: [10.0.0.9]}}", "wpad is reserved",
+                "dns: {domain: localhost}", "localhost is reserved",
                 "tokns: []", "tokns",
                 "pools: []", "line 2",
                 "tokens: [{role: peer, ttl: soon}]", "'soon' is not a valid duration",
@@ -174,5 +186,49 @@ class ApplyCommandTest extends ClusterTestBase {
         assertTrue(run(manager, 2, "apply", writeConfig(pool + "tokens: [{role: peer}]"))
                 .contains("--secrets DIR"));
         assertEquals(before, view(manager).revision());
+    }
+
+    @Test
+    void grantsNothingToSelfNamedNodeUntilItIsApproved() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        join(manager, "db-1", createToken(manager), "192.168.7.0/24", "10.0.0.0/16");
+        join(manager, "db-2", createToken(manager, "--tag", "guest"));
+        List<String> grants = List.of(
+                "nodes: {db-1: {tags: [db]}}",
+                "nodes: {db-1: {routes: [192.168.7.0/24]}}",
+                "nodes: {db-1: {hub: true}}",
+                "reservations: {db-1: [10.0.0.99]}",
+                "dns: {domain: fabric.internal, records: {db: [db-1]}}",
+                "policy: {rules: [{from: ['node:db-1'], to: ['*']}]}");
+        Revision before = view(manager).revision();
+
+        for (String grant : grants) {
+            String output = apply(manager, 1, "pools: [10.9.0.0/16]\n" + grant);
+            assertTrue(output.contains("fabric node approve db-1"), output);
+        }
+        assertEquals(NO_CHANGES, apply(manager, 0, run(manager, 0, "export")));
+        assertEquals(before, view(manager).revision());
+        assertTrue(apply(manager, 0, "nodes: {db-2: {}}").contains("1 change applied"));
+
+        run(manager, 0, "node", "approve", "db-2", "db-1");
+        for (String grant : grants) {
+            assertTrue(apply(manager, 0, grant).contains(" applied."));
+        }
+    }
+
+    @Test
+    void namedTokenNeedsNoApprovalAndIsNotRecreatedAfterUse() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        String text = "tokens: [{role: peer, name: db-1}]\nnodes: {db-1: {tags: [db]}}";
+        apply(manager, 0, text);
+        assertTrue(apply(manager, 0, text).endsWith(NO_CHANGES));
+        String tokenFile = view(manager).tokens().iterator().next().id() + ".token";
+
+        join(
+                manager,
+                "db-1",
+                Files.readString(secretsDir(manager).resolve(tokenFile)).strip());
+
+        assertEquals("~ node db-1: tags [db]\n1 change applied.\n", apply(manager, 0, text));
     }
 }

@@ -46,7 +46,7 @@ class AccessibilityTest {
             fabric.nodes.join("p" + number, fabric.createToken(1));
         }
         fabric.submit(new Command.QuarantineNode(fabric.nodeId("p4"), "lost", null));
-        fabric.setPolicy("{'groups':{'staff':['node:p1']},'rules':[{'from':['staff'],'to':['*'],'ports':['tcp/22']}],"
+        fabric.setPolicy("{'groups':{'staff':['node:m1']},'rules':[{'from':['staff'],'to':['*'],'ports':['tcp/22']}],"
                 + "'tests':[{'from':'staff','to':'node:p2','allow':['tcp/22']}]}");
     }
 

@@ -249,9 +249,19 @@ class WebUiBrowserTest {
 
     @Test
     void accessViewExplainsAndTestsPolicies() throws Exception {
+        Page page = signInAsAdmin();
+        BrowserTestActions.navigate(page, "Nodes");
+        for (String name : List.of("web-1", "web-2")) {
+            BrowserTestActions.button(BrowserTestActions.row(page, name), "Edit")
+                    .click();
+            page.locator("#node-approve").check();
+            assertTrue(page.waitForResponse(
+                            "**/approve",
+                            () -> BrowserTestActions.button(page, "Save").click())
+                    .ok());
+        }
         fabric.setPolicy("{'rules':[{'from':['node:web-1'],'to':['node:web-2'],'ports':['tcp/5432']}],"
                 + "'tests':[{'from':'node:web-1','to':'node:web-2','deny':['tcp/22']}]}");
-        Page page = signInAsAdmin();
         BrowserTestActions.navigate(page, "Access policy");
         assertThat(page.locator("main table").first()).containsText("node:web-1node:web-2tcp/5432");
 

@@ -74,7 +74,8 @@ public final class Ipam {
      * Reserves an address for the node that joins with the given name. A node that has already joined keeps its current
      * address. Rejected with {@code INVALID} if no pool can allocate the address, {@code ADDRESS_TAKEN} if another node
      * or a token holds it or the name already has a reservation in this address family, and {@code LIMIT_REACHED} beyond
-     * {@link ClusterLimits#MAX_RESERVATIONS}.
+     * {@link ClusterLimits#MAX_RESERVATIONS}. Rejected with {@code NODE_WRONG_STATE} if a node chose the name for itself
+     * and is not {@link Command.ApproveNode approved}. A new node needs approval or a token for that name.
      */
     public CompletionStage<AddressStatus> reserve(Actor actor, RequestId request, Address address, NodeName name) {
         Objects.requireNonNull(address, "address");

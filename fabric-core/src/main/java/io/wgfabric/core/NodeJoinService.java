@@ -125,7 +125,7 @@ public final class NodeJoinService {
                 request.endpoints(),
                 request.services());
         Actor actor = new Actor(Actor.Kind.TOKEN, token.id().text(), remoteAddress);
-        return removePredecessor(command, clock.instant().plus(REPLACEMENT_TIMEOUT))
+        return removePredecessor(actor, requestId, command, clock.instant().plus(REPLACEMENT_TIMEOUT))
                 .thenCompose(ignored -> admit(actor, requestId, command, tlsKey))
                 .whenComplete((response, failure) -> logResult(actor, requestId, response, failure));
     }
@@ -154,10 +154,14 @@ public final class NodeJoinService {
     /**
      * Removes the old ephemeral node that a joining node replaces. An example is a killed container that restarts with
      * the same token and name. Waits until the old node is offline, so that a token holder cannot evict live nodes that
-     * used the same token.
+     * used the same token. The old node stays if the token is unusable or does not grant the name.
      */
-    private CompletionStage<Void> removePredecessor(JoinNode command, Instant deadline) {
-        Node predecessor = Optional.ofNullable(command.name())
+    private CompletionStage<Void> removePredecessor(
+            Actor actor, RequestId requestId, JoinNode command, Instant deadline) {
+        Node predecessor = Optional.ofNullable(command.token())
+                .flatMap(fabric.view()::token)
+                .map(Token::name)
+                .or(() -> Optional.ofNullable(command.name()))
                 .flatMap(fabric.view()::node)
                 .filter(node -> node.ephemeral()
                         && Objects.equals(node.token(), command.token())
@@ -170,14 +174,19 @@ public final class NodeJoinService {
         if (isOffline.test(predecessor.id())) {
             RequestId request = new RequestId("succeeded:" + predecessor.id());
             RemoveNode remove = new RemoveNode(predecessor.id(), "ephemeral node replaced by a new node");
-            return fabric.submit(Actor.system("admission"), request, remove).thenApply(outcome -> null);
+            return fabric.dryRun(actor, requestId, command)
+                    .thenCompose(dryRun -> dryRun instanceof CommandOutcome.Rejected rejected
+                                    && rejected.rejection().reason() == Reason.NAME_TAKEN
+                            ? fabric.submit(Actor.system("admission"), request, remove)
+                                    .thenApply(outcome -> null)
+                            : CompletableFuture.completedFuture(null));
         }
         if (!clock.instant().isBefore(deadline)) {
             return CompletableFuture.completedFuture(null);
         }
         return CompletableFuture.runAsync(
                         () -> {}, CompletableFuture.delayedExecutor(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS))
-                .thenCompose(ignored -> removePredecessor(command, deadline));
+                .thenCompose(ignored -> removePredecessor(actor, requestId, command, deadline));
     }
 
     private CompletionStage<JoinResponse> admit(Actor actor, RequestId requestId, JoinNode command, PublicKey tlsKey) {

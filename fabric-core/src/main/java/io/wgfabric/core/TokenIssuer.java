@@ -90,7 +90,8 @@ public final class TokenIssuer {
                 spec.address(),
                 Boolean.TRUE.equals(spec.ephemeral()),
                 spec.needsApproval(),
-                spec.graceSeconds() == null ? null : positiveDuration("graceSeconds", spec.graceSeconds()));
+                spec.graceSeconds() == null ? null : positiveDuration("graceSeconds", spec.graceSeconds()),
+                spec.name());
     }
 
     private static NodeRole parseRole(@Nullable String role) {

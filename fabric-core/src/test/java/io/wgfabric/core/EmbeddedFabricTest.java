@@ -32,6 +32,7 @@ import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.manager.LeaderControlLoop;
+import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.NodePresenceTracker;
@@ -285,6 +286,38 @@ class EmbeddedFabricTest {
         controller.tick();
         assertTrue(view().node(offline.node().id()).isEmpty());
         assertTrue(view().node(online.node().id()).isPresent());
+    }
+
+    @Test
+    void offlineEphemeralNodeIsReplacedOnlyByJoinThatIsAdmitted() {
+        NodeJoinService admission = new NodeJoinService(
+                (FabricStateReplica) fabric.fabric(),
+                fabric.keyring(),
+                fabric.netmaps(),
+                new RejectedRequestAuditor(),
+                view -> Bytes.of(new byte[32]),
+                InstantSource.system(),
+                node -> true);
+        NodeName name = new NodeName("worker");
+        var token = issue(
+                "named",
+                CreateTokenRequest.builder()
+                        .uses(2)
+                        .name(name)
+                        .ephemeral(Duration.ofMinutes(5))
+                        .build());
+        join(request(token.text(), "a", "j1"));
+
+        JoinResponse replacement = admission
+                .join(request(token.text(), "b", "j2"), "192.0.2.1")
+                .toCompletableFuture()
+                .join();
+        var usedUp = admission
+                .join(request(token.text(), "worker", "j3"), "192.0.2.1")
+                .toCompletableFuture();
+
+        assertThrows(CompletionException.class, usedUp::join);
+        assertEquals(replacement.node(), view().node(name).orElseThrow());
     }
 
     private ReplicatedLog log() {

@@ -295,7 +295,12 @@ class NodeJoinPerformanceTest {
                 List.of(PolicySelector.parse("node:peer-2")),
                 List.of(PolicySelector.parse("node:peer-3")),
                 List.of(PortRange.parse(port)));
-        submit(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
+        AccessPolicy policy = new AccessPolicy(null, List.of(rule), null);
+        policy.nodeNames()
+                .flatMap(name -> fabric.fabric().view().node(name).stream())
+                .filter(Node::isSelfNamed)
+                .forEach(node -> submit(new Command.ApproveNode(node.id())));
+        submit(new Command.SetPolicy(policy));
         FabricStateView view = fabric.fabric().view();
         Map<NodeId, PublishedNetmap> netmaps = new HashMap<>();
         for (Node node : view.nodes()) {

@@ -74,12 +74,12 @@ public final class TestPeer {
     }
 
     /**
-     * Issues a single-use join token as the application {@code test-peer}, and joins with it.
+     * Issues a single-use join token for this name as the application {@code test-peer}, and joins with it.
      *
      * @throws io.wgfabric.api.CommandRejectedException if the token request or the join is rejected
      */
     public Node join(EmbeddedFabric fabric) {
-        CreateTokenRequest spec = CreateTokenRequest.builder().build();
+        CreateTokenRequest spec = CreateTokenRequest.builder().name(name).build();
         return join(
                 fabric,
                 await(fabric.tokens().issue(Actor.application("test-peer"), request, spec))

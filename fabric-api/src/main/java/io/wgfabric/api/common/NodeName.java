@@ -1,6 +1,8 @@
 package io.wgfabric.api.common;
 
+import java.util.Collection;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * The unique name of a node within its cluster. It is a lower-case DNS label (RFC 1123 section 2.1) of at most 63
@@ -30,6 +32,32 @@ public record NodeName(String text) implements Comparable<NodeName> {
      */
     public boolean isReserved() {
         return RESERVED.matcher(text).matches() || NodeId.isValid(text);
+    }
+
+    /** Throws {@link IllegalArgumentException} if the name is {@link #isReserved reserved}. */
+    public void requireUnreserved() {
+        if (isReserved()) {
+            throw new IllegalArgumentException(reservedError().toString());
+        }
+    }
+
+    /** Returns the error for a {@link #isReserved reserved} name. It is hashed into the replicated state. */
+    public TemplatedMessage reservedError() {
+        return TemplatedMessage.of(
+                "the name %s is reserved because it is a special host name, a number or a node ID;"
+                        + " choose another (for a joining node, with --name)",
+                text);
+    }
+
+    /**
+     * Returns the error for a grant to names that nodes chose for themselves. It lists at most 20 names, and is hashed
+     * into the replicated state.
+     */
+    public static TemplatedMessage unapprovedError(Collection<NodeName> names) {
+        return TemplatedMessage.of(
+                "a name that a node chose for itself must be approved first; check each node with"
+                        + " 'fabric node show', then remove it or run: fabric node approve %s",
+                names.stream().sorted().limit(20).map(NodeName::text).collect(Collectors.joining(" ")));
     }
 
     @Override

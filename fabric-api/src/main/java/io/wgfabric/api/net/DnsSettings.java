@@ -1,7 +1,9 @@
 package io.wgfabric.api.net;
 
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TemplatedMessage;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +58,18 @@ public record DnsSettings(
         if (!DOMAIN_PATTERN.matcher(text).matches()) {
             throw new IllegalArgumentException(INVALID_DOMAIN.toString());
         }
+    }
+
+    /**
+     * Returns an error if names in a valid domain would be read as loopback names or addresses. The constructors accept
+     * such a domain, because stored state may contain it. The error is hashed into the replicated state.
+     */
+    public static Optional<TemplatedMessage> reservedDomainError(String domain) {
+        NodeName topLevel = new NodeName(domain.substring(domain.lastIndexOf('.') + 1));
+        // Many routers serve their LAN's names under "localdomain".
+        return topLevel.isReserved() && !topLevel.text().equals("localdomain")
+                ? Optional.of(topLevel.reservedError())
+                : Optional.empty();
     }
 
     @Override

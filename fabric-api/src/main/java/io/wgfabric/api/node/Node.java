@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A machine in the cluster, as recorded in the replicated state. It is a manager, a peer or a WireGuard client without
  * an agent (a device). Presence (online or offline) is not part of this record.
+ *
+ * @param nameOrigin who chose the name; null if it predates feature level 11, in which case it counts as approved
  */
 public record Node(
         NodeId id,
@@ -24,7 +26,28 @@ public record Node(
         Enrollment enrollment,
         Status status,
         KeyState keyState,
-        Connectivity connectivity) {
+        Connectivity connectivity,
+        @Nullable NameOrigin nameOrigin) {
+
+    /** Creates a node whose name has no recorded origin. */
+    public Node(
+            NodeId id,
+            NodeName name,
+            SortedSet<String> tags,
+            Enrollment enrollment,
+            Status status,
+            KeyState keyState,
+            Connectivity connectivity) {
+        this(id, name, tags, enrollment, status, keyState, connectivity, null);
+    }
+
+    /** Identifies who chose a node's name. */
+    public enum NameOrigin {
+        /** The node chose the name when it joined, or the name was derived from an imported file. */
+        NODE,
+        /** An operator assigned or approved the name, or the node is a manager. */
+        OPERATOR
+    }
 
     /**
      * The properties of a node that are fixed when it joins.
@@ -101,6 +124,11 @@ public record Node(
 
     public boolean isActive() {
         return status.state == State.ACTIVE;
+    }
+
+    /** Returns whether the name needs approval before a policy, reservation or DNS record can refer to it. */
+    public boolean isSelfNamed() {
+        return nameOrigin == NameOrigin.NODE;
     }
 
     public boolean isManager() {
@@ -200,34 +228,61 @@ public record Node(
 
     /** Returns a copy with the given lifecycle state. The state expires at {@code until}, or never if that is null. */
     public Node withState(State state, Instant since, String cause, @Nullable Instant until, Actor by) {
-        return new Node(id, name, tags, enrollment, new Status(state, since, cause, until, by), keyState, connectivity);
+        return new Node(
+                id,
+                name,
+                tags,
+                enrollment,
+                new Status(state, since, cause, until, by),
+                keyState,
+                connectivity,
+                nameOrigin);
     }
 
     public Node withName(NodeName newName) {
-        return new Node(id, newName, tags, enrollment, status, keyState, connectivity);
+        return new Node(id, newName, tags, enrollment, status, keyState, connectivity, nameOrigin);
+    }
+
+    public Node withNameOrigin(NameOrigin origin) {
+        return new Node(id, name, tags, enrollment, status, keyState, connectivity, origin);
     }
 
     public Node withTags(SortedSet<String> newTags) {
-        return new Node(id, name, newTags, enrollment, status, keyState, connectivity);
+        return new Node(id, name, newTags, enrollment, status, keyState, connectivity, nameOrigin);
     }
 
     public Node withRotation(@Nullable KeyRotation rotation) {
         return new Node(
-                id, name, tags, enrollment, status, new KeyState(keys(), keyState.since, rotation), connectivity);
+                id,
+                name,
+                tags,
+                enrollment,
+                status,
+                new KeyState(keys(), keyState.since, rotation),
+                connectivity,
+                nameOrigin);
     }
 
     public Node withKeys(NodePublicKeys keys, @Nullable Instant since) {
-        return new Node(id, name, tags, enrollment, status, new KeyState(keys, since, rotation()), connectivity);
+        return new Node(
+                id, name, tags, enrollment, status, new KeyState(keys, since, rotation()), connectivity, nameOrigin);
     }
 
     public Node withEndpoints(NodeEndpoints endpoints, @Nullable ManagerEndpoints services) {
         Connectivity updated = new Connectivity(endpoints, services, connectivity.routing);
-        return new Node(id, name, tags, enrollment, status, keyState, updated);
+        return new Node(id, name, tags, enrollment, status, keyState, updated, nameOrigin);
     }
 
     public Node withRouting(NodeRoutingConfig routing) {
         return new Node(
-                id, name, tags, enrollment, status, keyState, new Connectivity(endpoints(), services(), routing));
+                id,
+                name,
+                tags,
+                enrollment,
+                status,
+                keyState,
+                new Connectivity(endpoints(), services(), routing),
+                nameOrigin);
     }
 
     /**
@@ -247,6 +302,6 @@ public record Node(
             rotation = new KeyRotation(rotation.phase(), now, rotation.since());
         }
         KeyState newKeys = new KeyState(keys(), keysSince, rotation);
-        return new Node(id, name, tags, newEnrollment, newStatus, newKeys, connectivity);
+        return new Node(id, name, tags, newEnrollment, newStatus, newKeys, connectivity, nameOrigin);
     }
 }

@@ -1,6 +1,7 @@
 package io.wgfabric.api.policy;
 
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.PortRange;
 import java.util.ArrayList;
@@ -145,6 +146,18 @@ public record AccessPolicy(
                                 .flatMap(groupMap -> groupMap.values().stream())
                                 .flatMap(List::stream))
                 .flatMap(stream -> stream);
+    }
+
+    /** Returns the selectors of the rules and groups. Those of tests grant nothing. */
+    public Stream<PolicySelector> grantingSelectors() {
+        return new AccessPolicy(groups, rules, null).selectors();
+    }
+
+    /** Returns the node names that the rules and groups refer to, possibly with duplicates. */
+    public Stream<NodeName> nodeNames() {
+        return grantingSelectors()
+                .filter(selector -> selector.kind() == PolicySelector.Kind.NODE)
+                .map(selector -> new NodeName(selector.value()));
     }
 
     private static boolean isValidGroupName(String name) {

@@ -1,6 +1,7 @@
 package io.wgfabric.api.security;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the current members that joined with this token
  * @param approval true if joining nodes need an operator's approval, otherwise null
  * @param grace how long its ephemeral nodes can be offline; null for {@code ClusterLimits.DEFAULT_EPHEMERAL_GRACE}
+ * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
  */
 public record Token(
         TokenId id,
@@ -39,7 +41,8 @@ public record Token(
         @Nullable Instant revoked,
         SortedSet<NodeId> nodes,
         @Nullable Boolean approval,
-        @Nullable Duration grace) {
+        @Nullable Duration grace,
+        @Nullable NodeName name) {
 
     public enum State {
         VALID,
@@ -69,19 +72,19 @@ public record Token(
     public Token withUse(SortedSet<NodeId> newNodes) {
         return new Token(
                 id, role, created, notBefore, expires, uses, used + 1, tags, address, ephemeral, revoked, newNodes,
-                approval, grace);
+                approval, grace, name);
     }
 
     public Token withNodes(SortedSet<NodeId> newNodes) {
         return new Token(
                 id, role, created, notBefore, expires, uses, used, tags, address, ephemeral, revoked, newNodes,
-                approval, grace);
+                approval, grace, name);
     }
 
     public Token withRevoked(Instant revokedAt) {
         return new Token(
                 id, role, created, notBefore, expires, uses, used, tags, address, ephemeral, revokedAt, nodes, approval,
-                grace);
+                grace, name);
     }
 
     /**
@@ -107,6 +110,7 @@ public record Token(
                 revoked == null ? null : now,
                 nodes,
                 approval,
-                grace);
+                grace,
+                name);
     }
 }

@@ -3,6 +3,7 @@ package io.wgfabric.cli.admin;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Operator;
@@ -70,6 +71,9 @@ public final class ApplyCommand extends AbstractApiCommand {
             lines.forEach(printer.out()::println);
             plan.notes().forEach(note -> printer.out().println("! " + note));
             printer.out().flush();
+        }
+        if (!plan.unapprovedNames().isEmpty()) {
+            throw new IOException("nothing was changed because " + NodeName.unapprovedError(plan.unapprovedNames()));
         }
         requirePassingPolicy(plan.testablePolicy());
         boolean shouldApply = !dryRun && !steps.isEmpty();

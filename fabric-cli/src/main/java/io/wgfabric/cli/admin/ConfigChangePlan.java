@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,7 @@ final class ConfigChangePlan {
     private final CurrentClusterConfig live;
     private final List<Step> steps = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
+    private final SortedSet<NodeName> unapproved = new TreeSet<>();
     private @Nullable AccessPolicy testablePolicy;
 
     ConfigChangePlan(CurrentClusterConfig live, DeclarativeClusterConfig file) {
@@ -64,6 +66,10 @@ final class ConfigChangePlan {
                 .filter(name -> !live.nodes.containsKey(name))
                 .forEach(name -> notes.add("node " + name + " has not joined yet"));
         nodes.keySet().retainAll(live.nodes.keySet());
+        nodes.keySet().stream()
+                .filter(this::isPending)
+                .forEach(name -> notes.add("node " + name + " is pending approval"));
+        nodes.keySet().removeIf(this::isPending);
 
         Optional.ofNullable(file.pools()).ifPresent(this::planPools);
         Optional.ofNullable(file.reservations()).ifPresent(this::planReservations);
@@ -93,6 +99,31 @@ final class ConfigChangePlan {
         return testablePolicy;
     }
 
+    /** Returns the self-chosen names that the plan grants something to. It must not be applied if there are any. */
+    List<NodeName> unapprovedNames() {
+        return List.copyOf(unapproved);
+    }
+
+    private void recordGrant(String name) {
+        if (live.nodes.containsKey(name) && isSelfNamed(name) && !isPending(name)) {
+            unapproved.add(new NodeName(name));
+        }
+    }
+
+    private boolean isSelfNamed(String name) {
+        return Boolean.TRUE.equals(node(name).joining().selfNamed());
+    }
+
+    private boolean isPending(String name) {
+        return node(name).standing().status().equals("pending");
+    }
+
+    private static void requireUnreservedDomain(String domain) {
+        DnsSettings.reservedDomainError(domain).ifPresent(error -> {
+            throw new IllegalArgumentException(error.toString());
+        });
+    }
+
     private void addRequest(String text, Consumer<FabricClient> request) {
         steps.add(new RequestStep(text, request));
     }
@@ -110,8 +141,15 @@ final class ConfigChangePlan {
     private void planReservations(SortedMap<String, SortedSet<Address>> desired) {
         BiConsumer<String, Address> release = (name, address) ->
                 addRequest("- reservation " + address + " for " + name, api -> api.releaseAddress(address));
-        BiConsumer<String, Address> reserve = (name, address) -> addRequest(
-                "+ reservation " + address + " for " + name, api -> api.reserveAddress(address, new NodeName(name)));
+        BiConsumer<String, Address> reserve = (name, address) -> {
+            if (!live.nodes.containsKey(name)) {
+                new NodeName(name).requireUnreserved();
+            }
+            recordGrant(name);
+            addRequest(
+                    "+ reservation " + address + " for " + name,
+                    api -> api.reserveAddress(address, new NodeName(name)));
+        };
         forEachMissing(live.reservations, desired, release);
         forEachMissing(desired, live.reservations, reserve);
     }
@@ -135,6 +173,9 @@ final class ConfigChangePlan {
 
     private void planTags(String name, NodeConfig desired) {
         SortedSet<String> tags = orEmpty(desired.tags());
+        if (!node(name).joining().tags().containsAll(tags)) {
+            recordGrant(name);
+        }
         if (!tags.equals(node(name).joining().tags())) {
             addNodeUpdate(name, "tags " + tags, (api, id) -> api.setTags(id, tags));
         }
@@ -151,6 +192,9 @@ final class ConfigChangePlan {
         if (hub && !manager && Collections.disjoint(CurrentClusterConfig.advertisedRoutes(node), live.pools)) {
             notes.add("node " + name + " cannot be a hub until 'fabric peer advertise-routes hub' is run on it");
         } else {
+            if (hub) {
+                recordGrant(name);
+            }
             addNodeUpdate(name, hub ? "hub" : "not a hub", (api, id) -> api.setHub(id, hub));
         }
     }
@@ -189,6 +233,7 @@ final class ConfigChangePlan {
                 addNodeUpdate(name, "routes " + retained, (api, id) -> api.approveRoutes(id, retained, false));
             }
             if (retained.size() < target.size()) {
+                recordGrant(name);
                 boolean sameSite = desired.sameSite() != null;
                 additions.add(() ->
                         addNodeUpdate(name, "routes " + target, (api, id) -> api.approveRoutes(id, target, sameSite)));
@@ -199,6 +244,7 @@ final class ConfigChangePlan {
 
     private void planDns(DnsConfig desired) {
         if (!desired.domain().equals(live.dns.domain())) {
+            requireUnreservedDomain(desired.domain());
             addRequest("~ domain " + desired.domain(), api -> api.setDnsDomain(desired.domain()));
         }
         SortedMap<String, SortedSet<String>> records = orEmpty(desired.records());
@@ -216,6 +262,9 @@ final class ConfigChangePlan {
         upstreams.putAll(orEmpty(desired.upstreams()));
         upstreams.forEach((domain, servers) -> {
             if (!servers.equals(orEmpty(live.dns.upstreams()).get(domain))) {
+                if (!servers.isEmpty()) {
+                    requireUnreservedDomain(domain);
+                }
                 DnsSettings.Upstream upstream = new DnsSettings.Upstream(domain, servers);
                 addRequest("~ upstream " + domain + " " + servers, api -> api.setDnsUpstream(upstream));
             }
@@ -223,6 +272,8 @@ final class ConfigChangePlan {
     }
 
     private void addRecord(String name, String target) {
+        new NodeName(name).requireUnreserved();
+        recordGrant(target);
         if (new DnsRecord(new NodeName(name), target).address() == null && !live.nodes.containsKey(target)) {
             notes.add("DNS record " + name + " is skipped: node " + target
                     + " has not joined yet; apply again once it has");
@@ -238,7 +289,17 @@ final class ConfigChangePlan {
                 addRequest("- token " + id + " " + describe(token), api -> api.revokeToken(id, false));
             }
         });
+        missing.removeIf(this::hasAdmittedItsNode);
         missing.forEach(token -> steps.add(new CreateTokenStep("+ token " + describe(token), token.toRequest())));
+    }
+
+    /** Returns whether a single-use token is for a node that has joined, and so need not be created again. */
+    private boolean hasAdmittedItsNode(TokenConfig token) {
+        NodeName name = token.name();
+        return name != null
+                && Objects.equals(token.uses(), 1)
+                && live.nodes.containsKey(name.text())
+                && !isSelfNamed(name.text());
     }
 
     private static String describe(TokenConfig token) {
@@ -280,6 +341,7 @@ final class ConfigChangePlan {
             addRequest("- policy", FabricClient::removePolicy);
         } else {
             AccessPolicy policy = Json.mapper().treeToValue(desired, AccessPolicy.class);
+            policy.nodeNames().forEach(name -> recordGrant(name.text()));
             testablePolicy = tagsChange ? null : policy;
             addRequest(
                     live.policy.equals(DeclarativeClusterConfig.NONE) ? "+ policy" : "~ policy",

@@ -134,7 +134,8 @@ final class CurrentClusterConfig {
                 token.address(),
                 token.needsApproval(),
                 token.ephemeral(),
-                duration(token.graceSeconds()));
+                duration(token.graceSeconds()),
+                token.name());
     }
 
     private static @Nullable String duration(@Nullable Long seconds) {

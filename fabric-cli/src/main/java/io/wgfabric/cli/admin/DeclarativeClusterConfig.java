@@ -143,7 +143,8 @@ public record DeclarativeClusterConfig(
             @Nullable Address address,
             @Nullable Boolean needsApproval,
             @Nullable Boolean ephemeral,
-            @Nullable String grace) {
+            @Nullable String grace,
+            @Nullable NodeName name) {
         TokenConfig {
             role = NodeRole.parse(role) == NodeRole.MGMT ? "manager" : role;
             uses = Objects.requireNonNullElse(uses, 1);
@@ -152,6 +153,9 @@ public record DeclarativeClusterConfig(
             needsApproval = falseToNull(needsApproval);
             ephemeral = falseToNull(ephemeral);
             grace = normalizeDuration(grace);
+            if (name != null) {
+                name.requireUnreserved();
+            }
         }
 
         CreateTokenRequest toRequest() {
@@ -164,7 +168,8 @@ public record DeclarativeClusterConfig(
                     ephemeral,
                     null,
                     needsApproval,
-                    toSeconds(grace));
+                    toSeconds(grace),
+                    name);
         }
     }
 

@@ -129,13 +129,27 @@ public final class NodeCommand {
 
     @Command(
             name = "approve",
-            description = "Admit a node that has joined and is waiting for approval.",
+            description = "Admit pending nodes, or approve the names that nodes chose for themselves so that"
+                    + " policies, reservations, DNS records and 'fabric apply' can refer to them.",
             footer = "  fabric node approve web-1")
-    static final class ApproveCommand extends SingleNodeCommand {
+    static final class ApproveCommand extends AbstractApiCommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                arity = "1..*",
+                description = "Node names or IDs.")
+        private List<String> nodes = List.of();
 
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().approveNode(node), row -> "Approved node " + row.name() + ".\n");
+            ArrayNode json = JsonNodeFactory.instance.arrayNode();
+            StringBuilder text = new StringBuilder();
+            for (String node : nodes) {
+                ManagerResponse<NodeInfo> response = client.api().approveNode(node);
+                json.add(response.json());
+                text.append("Approved node ").append(response.value().name()).append(".\n");
+            }
+            printer.print(nodes.size() == 1 ? json.get(0) : json, text::toString);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.wgfabric.cli.admin;
 
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.output.ConfirmationPrompt;
@@ -91,7 +92,7 @@ public final class TokenCommand {
             footer = {
                 "  fabric token create --role peer",
                 "  fabric token create --role peer --ttl 7d --uses unlimited --tag site=berlin",
-                "  fabric token create --role peer --address 10.120.0.10",
+                "  fabric token create --role peer --name db-1 --address 10.120.0.10",
                 "  fabric token create --role peer --uses 20 --needs-approval",
                 "  fabric token create --role peer --not-before 2026-03-01T08:00:00Z",
                 "  fabric token create --role manager",
@@ -127,6 +128,13 @@ public final class TokenCommand {
                 paramLabel = "TAG",
                 description = "Tag to assign to joining nodes, e.g. site=berlin. Repeatable.")
         private List<String> tags = List.of();
+
+        @Option(
+                names = "--name",
+                paramLabel = "NAME",
+                description = "Name to assign to the joining node, e.g. db-1. Use it for a name that a policy,"
+                        + " reservation or DNS record refers to. Default: the node chooses.")
+        private @Nullable String name;
 
         @Option(
                 names = "--address",
@@ -165,7 +173,16 @@ public final class TokenCommand {
             Long graceSeconds = grace == null ? null : grace.toSeconds();
             Boolean approval = needsApproval ? true : null;
             CreateTokenRequest body = new CreateTokenRequest(
-                    role.text(), ttl.toSeconds(), uses, tags, address, ephemeral, notBefore, approval, graceSeconds);
+                    role.text(),
+                    ttl.toSeconds(),
+                    uses,
+                    tags,
+                    address,
+                    ephemeral,
+                    notBefore,
+                    approval,
+                    graceSeconds,
+                    name == null ? null : new NodeName(name));
             printer.print(client.api().createToken(body), CreateCommand::format);
         }
 
@@ -180,6 +197,7 @@ public final class TokenCommand {
                     ? "any number of " + roleName + "s"
                     : uses == 1 ? "one " + roleName : uses + " " + roleName + "s";
             return "Token " + token.id() + " admits " + quantity
+                    + (token.name() == null ? "" : " named " + token.name())
                     + (notYetValid ? " from " + token.notBefore() : "") + " until "
                     + token.expires() + ".\n"
                     + (token.needsApproval()
@@ -247,7 +265,7 @@ public final class TokenCommand {
     }
 
     private static final List<String> WIDE_COLUMNS =
-            List.of("CREATED", "NOT BEFORE", "ADDRESS", "EPHEMERAL", "APPROVAL");
+            List.of("CREATED", "NOT BEFORE", "ADDRESS", "EPHEMERAL", "APPROVAL", "NAME");
 
     static String table(List<TokenInfo> tokens, boolean wide) {
         Instant now = Instant.now();
@@ -272,7 +290,8 @@ public final class TokenCommand {
                         TimeFormat.formatRelative(token.notBefore(), now),
                         TableCellFormatter.text(token.address()),
                         token.ephemeral() ? "yes" : "no",
-                        token.needsApproval() ? "required" : "no"));
+                        token.needsApproval() ? "required" : "no",
+                        TableCellFormatter.text(token.name())));
             }
             table.row(row);
         }

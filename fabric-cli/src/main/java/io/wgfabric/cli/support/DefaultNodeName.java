@@ -25,6 +25,8 @@ public final class DefaultNodeName {
                     ? Files.readString(hostnameFile)
                     : InetAddress.getLocalHost().getHostName();
             String label = name.strip().split("\\.", -1)[0];
+            // A container's random hostname can consist of digits only, which is a reserved name.
+            label = label.matches("[0-9]+") ? fallback + "-" + label : label;
             return new NodeName(label.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9-]", "-")).text();
         } catch (IOException | IllegalArgumentException e) {
             return fallback;

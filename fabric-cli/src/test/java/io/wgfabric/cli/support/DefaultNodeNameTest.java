@@ -26,4 +26,9 @@ class DefaultNodeNameTest {
         assertEquals("peer", nodeNameFor("(none)\n"));
         assertEquals("peer", nodeNameFor(""));
     }
+
+    @Test
+    void prefixesNumericHostname() throws IOException {
+        assertEquals("peer-402917365518", nodeNameFor("402917365518"));
+    }
 }

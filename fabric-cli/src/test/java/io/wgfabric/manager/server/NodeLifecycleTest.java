@@ -123,4 +123,11 @@ class NodeLifecycleTest extends ClusterTestBase {
         assertTrue(runCli(1, "token", "create", "--role", "mgmt", "--needs-approval")
                 .contains("a manager token cannot require approval"));
     }
+
+    @Test
+    void firstManagerCannotHaveReservedName() {
+        Exception error = assertThrows(IllegalArgumentException.class, () -> cluster.init("localhost"));
+
+        assertTrue(String.valueOf(error.getMessage()).contains("localhost is reserved"));
+    }
 }

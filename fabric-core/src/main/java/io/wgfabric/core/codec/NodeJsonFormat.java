@@ -40,7 +40,8 @@ public record NodeJsonFormat(
         @Nullable Duration grace,
         @Nullable NodeRoutingConfig routing,
         @Nullable Instant keysSince,
-        @Nullable Duration ttl) {
+        @Nullable Duration ttl,
+        Node.@Nullable NameOrigin nameOrigin) {
 
     public static NodeJsonFormat of(Node node) {
         Node.Status status = node.status();
@@ -66,7 +67,8 @@ public record NodeJsonFormat(
                 origin.grace(),
                 node.connectivity().routing(),
                 node.keyState().since(),
-                origin.ttl());
+                origin.ttl(),
+                node.nameOrigin());
     }
 
     public Node toNode() {
@@ -77,6 +79,7 @@ public record NodeJsonFormat(
                 new Node.Enrollment(role, addresses, token, joined, ephemeral, grace, ttl),
                 new Node.Status(state, stateSince, stateCause, stateUntil, stateBy),
                 new Node.KeyState(keys, keysSince, rotation),
-                new Node.Connectivity(endpoints, services, routing));
+                new Node.Connectivity(endpoints, services, routing),
+                nameOrigin);
     }
 }

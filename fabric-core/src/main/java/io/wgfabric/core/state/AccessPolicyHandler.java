@@ -43,6 +43,11 @@ final class AccessPolicyHandler {
         if (error.isPresent()) {
             return rejected(SUBJECT, Reason.INVALID, error.get());
         }
+        CommandHandlerResult unapproved =
+                policy == null ? null : NameGuard.validateReferences(tx, SUBJECT, policy.nodeNames());
+        if (unapproved != null) {
+            return unapproved;
+        }
         List<PolicyVersion> versions = new ArrayList<>(cluster.policyVersions());
         int number = versions.isEmpty() ? 1 : versions.get(versions.size() - 1).number() + 1;
         versions.add(new PolicyVersion(number, tx.time, tx.actor, policy));

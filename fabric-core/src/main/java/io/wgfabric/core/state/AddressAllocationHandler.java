@@ -22,6 +22,7 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.model.AddressAllocator;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that add address pools and reserve or release addresses. */
@@ -133,6 +134,12 @@ final class AddressAllocationHandler {
         if (owner == null && allocator.reserved().size() >= ClusterLimits.MAX_RESERVATIONS) {
             String template = "the cluster has reached its limit of %s reserved addresses";
             return rejected(address, Reason.LIMIT_REACHED, template, ClusterLimits.MAX_RESERVATIONS);
+        }
+        CommandHandlerResult nameRejection = tx.ownerOf(name) == null
+                ? NameGuard.validateNotReserved(tx, address, name)
+                : NameGuard.validateReferences(tx, address, Stream.of(name));
+        if (nameRejection != null) {
+            return nameRejection;
         }
         tx.addresses = allocator.reserve(address, name, tx.time);
         tx.events.add(new Event.AddressReserved(address, name));

@@ -8,6 +8,7 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
@@ -16,6 +17,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.AgentlessDeviceSpec;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.Node.NameOrigin;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.NodeRoutingConfig;
@@ -68,7 +70,7 @@ public final class AgentlessDeviceHandler {
             }
         }
         for (AgentlessDeviceSpec device : command.devices()) {
-            CommandHandlerResult result = add(tx, new InternalCommand.AddDevice(null, device, command.sealing()));
+            CommandHandlerResult result = add(tx, new InternalCommand.AddDevice(null, device, command.sealing()), true);
             if (result.isRejected()) {
                 return result;
             }
@@ -177,18 +179,26 @@ public final class AgentlessDeviceHandler {
     }
 
     static CommandHandlerResult add(StateTransaction tx, InternalCommand.AddDevice command) {
+        return add(tx, command, false);
+    }
+
+    private static CommandHandlerResult add(StateTransaction tx, InternalCommand.AddDevice command, boolean imported) {
         AgentlessDeviceSpec device = command.device();
         NodeId id = device.id();
         NodePublicKeys keys = new NodePublicKeys(device.key(), device.key());
         Token token = command.token() == null ? null : tx.tokens.get(command.token());
+        NodeName name = JoinHandler.nameOf(id, device.name(), token);
+        // An import derives names from comments and numbers the duplicates, so no operator chose them.
+        NameOrigin origin = imported && NameGuard.isEnabled(tx) ? NameOrigin.NODE : NameGuard.originOf(tx, token, name);
         List<Address> addresses = new ArrayList<>(device.addresses());
         CommandHandlerResult rejection = Stream.<Supplier<@Nullable CommandHandlerResult>>of(
                         () -> validateToken(tx, command),
                         () -> validate(tx, device),
-                        () -> JoinHandler.validate(tx, id, device.name(), keys),
+                        () -> NameGuard.validateClaim(tx, id, name, origin, token),
+                        () -> JoinHandler.validate(tx, id, name, keys),
                         () -> storeSecret(tx, pskSecretName(id), device.presharedKey(), command.sealing()),
                         () -> addresses.isEmpty()
-                                ? JoinHandler.allocateAddresses(tx, id, device.name(), token, addresses)
+                                ? JoinHandler.allocateAddresses(tx, id, name, token, addresses)
                                 : lease(tx, device))
                 .map(Supplier::get)
                 .filter(Objects::nonNull)
@@ -200,16 +210,16 @@ public final class AgentlessDeviceHandler {
         JoinHandler.consumeToken(tx, token, id);
         tx.addNode(new Node(
                 id,
-                device.name(),
+                name,
                 token == null ? device.tags() : token.tags(),
                 new Node.Enrollment(
                         NodeRole.DEVICE, List.copyOf(addresses), command.token(), tx.time, false, null, device.ttl()),
-                JoinHandler.initialStatus(tx, token),
+                JoinHandler.initialStatus(tx, token, name),
                 new Node.KeyState(keys, null, null),
-                new Node.Connectivity(
-                        NodeEndpoints.NONE, null, NodeRoutingConfig.NONE.withGateway(initialGateway(tx)))));
+                new Node.Connectivity(NodeEndpoints.NONE, null, NodeRoutingConfig.NONE.withGateway(initialGateway(tx))),
+                origin));
         TemplatedMessage detail = TemplatedMessage.of(
-                "name %s, addresses %s%s", device.name(), addresses, token == null ? "" : ", token " + token.id());
+                "name %s, addresses %s%s", name, addresses, token == null ? "" : ", token " + token.id());
         if (device.routes().isEmpty()) {
             return accepted(id, detail);
         }

@@ -15,6 +15,8 @@ import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that change DNS settings. A custom record and a node can never have the same name. */
 final class DnsHandler {
@@ -31,6 +33,10 @@ final class DnsHandler {
             }
         }
         for (DnsRecord record : command.add()) {
+            CommandHandlerResult reserved = NameGuard.validateNotReserved(tx, SUBJECT, record.name());
+            if (reserved != null) {
+                return reserved;
+            }
             NodeId holder = tx.ownerOf(record.name());
             if (holder != null) {
                 return rejected(SUBJECT, Reason.NAME_TAKEN, "the name %s belongs to node %s", record.name(), holder);
@@ -43,6 +49,13 @@ final class DnsHandler {
                 records.add(record);
             }
         }
+        Stream<NodeName> targets = command.add().stream()
+                .filter(record -> record.address() == null)
+                .map(record -> new NodeName(record.target()));
+        CommandHandlerResult unapproved = NameGuard.validateReferences(tx, SUBJECT, targets);
+        if (unapproved != null) {
+            return unapproved;
+        }
         if (records.size() > ClusterLimits.MAX_DNS_RECORDS) {
             String template = "the cluster has reached its limit of %s DNS records";
             return rejected(SUBJECT, Reason.LIMIT_REACHED, template, ClusterLimits.MAX_DNS_RECORDS);
@@ -54,6 +67,10 @@ final class DnsHandler {
         } catch (IllegalArgumentException e) {
             return rejected(SUBJECT, Reason.INVALID, DnsSettings.INVALID_DOMAIN);
         }
+        CommandHandlerResult reserved = command.domain() == null ? null : validateDomain(tx, domain);
+        if (reserved != null) {
+            return reserved;
+        }
         tx.cluster = cluster.withDns(dns);
         tx.events.add(new Event.DnsChanged(dns));
         String domainChange = command.domain() == null ? "" : ", domain " + command.domain();
@@ -63,6 +80,10 @@ final class DnsHandler {
     static CommandHandlerResult setUpstream(StateTransaction tx, Command.SetUpstream command) {
         Cluster cluster = tx.requireCluster();
         DnsSettings.Upstream upstream = command.upstream();
+        CommandHandlerResult reserved = upstream.servers().isEmpty() ? null : validateDomain(tx, upstream.domain());
+        if (reserved != null) {
+            return reserved;
+        }
         DnsSettings dns = cluster.dns().withUpstream(upstream);
         if (dns.upstreams().size() > ClusterLimits.MAX_DNS_UPSTREAMS) {
             String template = "the cluster has reached its limit of %s private domains (domains with their own DNS"
@@ -72,6 +93,13 @@ final class DnsHandler {
         tx.cluster = cluster.withDns(dns);
         tx.events.add(new Event.DnsChanged(dns));
         return accepted(SUBJECT, "%s at %s", upstream.domain(), upstream.servers());
+    }
+
+    private static @Nullable CommandHandlerResult validateDomain(StateTransaction tx, String domain) {
+        return DnsSettings.reservedDomainError(domain)
+                .filter(error -> NameGuard.isEnabled(tx))
+                .map(error -> rejected(SUBJECT, Reason.INVALID, error))
+                .orElse(null);
     }
 
     /** Returns whether a custom DNS record has this name. If so, no node can take the name. */

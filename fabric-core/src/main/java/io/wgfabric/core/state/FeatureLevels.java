@@ -18,7 +18,7 @@ package io.wgfabric.core.state;
  *   <li>9: user sign-in with OpenID Connect.
  *   <li>10: revised wording of rejection messages, audit details and status causes.
  *   <li>11: users are recorded with their issuer and subject;
- *       stricter checks of names and rights.
+ *       tokens for a name; stricter checks of names and rights.
  * </ul>
  *
  * <p>The text that the state machine produces is part of the state: it is hashed into the audit chain and stored with

@@ -70,6 +70,7 @@ public sealed interface InternalCommand extends Command.Internal {
      * @param uses the maximum number of joins; 0 for unlimited
      * @param approval true if joining nodes need an operator's approval, otherwise null; not allowed for managers
      * @param grace how long its ephemeral nodes can be offline; null for {@link ClusterLimits#DEFAULT_EPHEMERAL_GRACE}
+     * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
      */
     record CreateToken(
             TokenId token,
@@ -81,7 +82,8 @@ public sealed interface InternalCommand extends Command.Internal {
             @Nullable Address address,
             boolean ephemeral,
             @Nullable Boolean approval,
-            @Nullable Duration grace)
+            @Nullable Duration grace,
+            @Nullable NodeName name)
             implements InternalCommand {
         public CreateToken {
             Objects.requireNonNull(token);
@@ -101,11 +103,14 @@ public sealed interface InternalCommand extends Command.Internal {
                 SortedSet<String> tags,
                 @Nullable Address address,
                 boolean ephemeral) {
-            this(token, role, notBefore, ttl, uses, tags, address, ephemeral, null, null);
+            this(token, role, notBefore, ttl, uses, tags, address, ephemeral, null, null, null);
         }
 
         @Override
         public int contentFeatureLevel() {
+            if (name != null) {
+                return FeatureLevels.STRICT_GRANTS;
+            }
             if (role == NodeRole.DEVICE) {
                 return 7;
             }

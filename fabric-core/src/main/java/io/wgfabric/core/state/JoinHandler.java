@@ -12,6 +12,7 @@ import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.Node.NameOrigin;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
@@ -29,19 +30,19 @@ final class JoinHandler {
     private JoinHandler() {}
 
     static CommandHandlerResult join(StateTransaction tx, Actor actor, JoinNode command) {
-        CommandHandlerResult rejection = validate(tx, actor, command);
+        Token token = command.token() == null ? null : tx.tokens.get(command.token());
+        NodeName name = nameOf(command.node(), command.name(), token);
+        NameOrigin origin = NameGuard.originOf(tx, token, name);
+        CommandHandlerResult rejection = validate(tx, actor, command, name, origin, token);
         if (rejection != null) {
             return rejection;
         }
-        Token token = command.token() == null ? null : tx.tokens.get(command.token());
         List<Address> addresses = new ArrayList<>();
-        CommandHandlerResult allocationFailure =
-                allocateAddresses(tx, command.node(), command.name(), token, addresses);
+        CommandHandlerResult allocationFailure = allocateAddresses(tx, command.node(), name, token, addresses);
         if (allocationFailure != null) {
             return allocationFailure;
         }
         consumeToken(tx, token, command.node());
-        NodeName name = nameOrDefault(command.node(), command.name());
         boolean pending = token != null && token.needsApproval();
         SortedSet<String> tags = token == null ? Collections.emptySortedSet() : token.tags();
         tx.addNode(new Node(
@@ -55,9 +56,10 @@ final class JoinHandler {
                         tx.time,
                         token != null && token.ephemeral(),
                         token == null ? null : token.grace()),
-                initialStatus(tx, token),
+                initialStatus(tx, token, name),
                 new Node.KeyState(PresharedKeyHandler.withActiveGeneration(tx, command.keys()), null, null),
-                new Node.Connectivity(command.endpoints(), command.services(), null)));
+                new Node.Connectivity(command.endpoints(), command.services(), null),
+                origin));
         return accepted(
                 command.node(),
                 "name %s, role %s, addresses %s%s%s",
@@ -76,18 +78,33 @@ final class JoinHandler {
         }
     }
 
-    static Node.Status initialStatus(StateTransaction tx, @Nullable Token token) {
+    static Node.Status initialStatus(StateTransaction tx, @Nullable Token token, NodeName name) {
         return token != null && token.needsApproval()
-                ? new Node.Status(
-                        Node.State.PENDING, tx.time, tx.render(TemplatedMessage.of("pending approval")), null, tx.actor)
+                ? new Node.Status(Node.State.PENDING, tx.time, pendingCause(tx, name), null, tx.actor)
                 : new Node.Status(Node.State.ACTIVE, tx.time, "joined", null, tx.actor);
     }
 
-    private static NodeName nameOrDefault(NodeId node, @Nullable NodeName requestedName) {
+    static String pendingCause(StateTransaction tx, NodeName name) {
+        return NameGuard.isEnabled(tx) && NameGuard.isReferenced(tx, name)
+                ? "pending approval; a policy, reservation or DNS record refers to its name"
+                : tx.render(TemplatedMessage.of("pending approval"));
+    }
+
+    /** Returns the name of a joining node: that of its token, or else the requested name, or else its ID. */
+    static NodeName nameOf(NodeId node, @Nullable NodeName requestedName, @Nullable Token token) {
+        if (token != null && token.name() != null) {
+            return token.name();
+        }
         return requestedName != null ? requestedName : new NodeName(node.text());
     }
 
-    private static @Nullable CommandHandlerResult validate(StateTransaction tx, Actor actor, JoinNode command) {
+    private static @Nullable CommandHandlerResult validate(
+            StateTransaction tx,
+            Actor actor,
+            JoinNode command,
+            NodeName name,
+            @Nullable NameOrigin origin,
+            @Nullable Token token) {
         if (command.token() == null) {
             // The cluster has no manager only before the first join and after a restore.
             boolean isFirstManager = command.role() == NodeRole.MGMT
@@ -116,8 +133,11 @@ final class JoinHandler {
         if (levelRejection != null) {
             return levelRejection;
         }
-        CommandHandlerResult conflict =
-                validate(tx, command.node(), nameOrDefault(command.node(), command.name()), command.keys());
+        CommandHandlerResult claimRejection = NameGuard.validateClaim(tx, command.node(), name, origin, token);
+        if (claimRejection != null) {
+            return claimRejection;
+        }
+        CommandHandlerResult conflict = validate(tx, command.node(), name, command.keys());
         if (conflict != null) {
             return conflict;
         }
@@ -161,12 +181,7 @@ final class JoinHandler {
 
     /** Allocates one address for each family that has a pool. Returns a rejection if that fails, otherwise null. */
     static @Nullable CommandHandlerResult allocateAddresses(
-            StateTransaction tx,
-            NodeId node,
-            @Nullable NodeName requestedName,
-            @Nullable Token token,
-            List<Address> allocated) {
-        NodeName name = nameOrDefault(node, requestedName);
+            StateTransaction tx, NodeId node, NodeName name, @Nullable Token token, List<Address> allocated) {
         Address fixed = token == null ? null : token.address();
         for (boolean v4 : new boolean[] {true, false}) {
             if (!tx.addresses.hasPool(v4)) {
@@ -183,7 +198,7 @@ final class JoinHandler {
             }
             // A reserved address cannot be leased already: a node with this name would have made the join fail.
             Address reserved = tx.addresses.reservedFor(name, v4);
-            Address preferred = reserved != null ? reserved : formerAddress(tx, requestedName, token, v4);
+            Address preferred = reserved != null ? reserved : formerAddress(tx, name, token, v4);
             if (preferred != null) {
                 tx.addresses = tx.addresses.lease(preferred, node);
                 allocated.add(preferred);
@@ -201,10 +216,10 @@ final class JoinHandler {
 
     /**
      * Returns the previous IP address of a rejoining ephemeral node. The address comes from a removed node with the
-     * same name and token, and can be reused.
+     * same name and token, and can be reused. A name that the node chose does not get it an address that carries rights.
      */
     private static @Nullable Address formerAddress(
-            StateTransaction tx, @Nullable NodeName name, @Nullable Token token, boolean v4) {
+            StateTransaction tx, NodeName name, @Nullable Token token, boolean v4) {
         if (token == null
                 || !token.ephemeral()
                 || !FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.NODE_LIFECYCLE)) {
@@ -213,9 +228,11 @@ final class JoinHandler {
         Optional<Node> predecessor = tx.removedNodes.findNewest(removed -> removed.ephemeral()
                 && token.id().equals(removed.token())
                 && removed.name().equals(name));
+        boolean selfNamed = NameGuard.originOf(tx, token, name) == NameOrigin.NODE;
         return predecessor.stream()
                 .flatMap(removed -> removed.addresses().stream())
                 .filter(address -> address.isV4() == v4 && tx.addresses.isCoolingDown(address, tx.time))
+                .filter(address -> !selfNamed || !NameGuard.isReferenced(tx, address))
                 .findFirst()
                 .orElse(null);
     }

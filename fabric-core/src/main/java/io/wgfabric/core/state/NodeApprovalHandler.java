@@ -7,7 +7,7 @@ import io.wgfabric.api.Command.ApproveNode;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.node.Node;
 
-/** Handles the approval of pending nodes. */
+/** Handles the approval of pending nodes, and of the names that nodes chose for themselves. */
 final class NodeApprovalHandler {
     private NodeApprovalHandler() {}
 
@@ -16,13 +16,17 @@ final class NodeApprovalHandler {
         if (node == null) {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
-        if (!node.isPending()) {
+        if (!node.isPending() && !(node.isActive() && node.isSelfNamed())) {
             String template = node.isQuarantined()
                     ? "node %s is quarantined, not pending approval; use 'fabric node release'"
                     : "node %s is not pending approval";
             return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
         }
-        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, "approved", null, tx.actor));
+        Node approved = NameGuard.approveName(tx, node);
+        tx.updateNode(
+                node.isPending()
+                        ? approved.withState(Node.State.ACTIVE, tx.time, "approved", null, tx.actor)
+                        : approved);
         return accepted(node.id(), "name %s", node.name());
     }
 }

@@ -17,6 +17,7 @@ import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.UpdateNode;
 import java.util.Collections;
+import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -112,16 +113,25 @@ final class NodeCommandHandler {
         for (boolean v4 : new boolean[] {true, false}) {
             Address ownAddress = tx.addresses.reservedFor(oldName, v4);
             if (ownAddress != null) {
+                if (node.isSelfNamed()) {
+                    // The reservation may be meant for another node, so this one must not take it along.
+                    return rejected(node.id(), Reason.NODE_WRONG_STATE, NodeName.unapprovedError(List.of(oldName)));
+                }
                 tx.addresses = tx.addresses.unreserve(ownAddress).reserve(ownAddress, name, tx.time);
             }
         }
-        tx.updateNode(node.withName(name));
+        tx.updateNode(NameGuard.approveName(tx, node.withName(name)));
         return accepted(node.id(), "from %s to %s", oldName, name);
     }
 
     static @Nullable CommandHandlerResult validateName(StateTransaction tx, NodeId node, NodeName name) {
         if (NodeId.isValid(name.text()) && !name.text().equals(node.text())) {
             return rejected(node, Reason.INVALID, "the name %s has the format of a node ID; choose another", name);
+        }
+        CommandHandlerResult reserved =
+                name.text().equals(node.text()) ? null : NameGuard.validateNotReserved(tx, node, name);
+        if (reserved != null) {
+            return reserved;
         }
         if (name.equals(GatewaySettings.RESERVED_NAME)
                 && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.SITES)) {

@@ -111,7 +111,13 @@ final class NodeQuarantineHandler {
                     : "node %s is not quarantined";
             return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
         }
-        activate(tx, node, "released");
+        if (node.isSelfNamed() && NameGuard.isReferenced(tx, node.name())) {
+            // The node was quarantined while it was pending, and its name still needs approval.
+            tx.updateNode(node.withState(
+                    Node.State.PENDING, tx.time, JoinHandler.pendingCause(tx, node.name()), null, tx.actor));
+        } else {
+            activate(tx, node, "released");
+        }
         return accepted(node.id(), "");
     }
 

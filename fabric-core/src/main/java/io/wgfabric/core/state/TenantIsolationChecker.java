@@ -85,6 +85,9 @@ final class TenantIsolationChecker {
         for (Token token : tokens) {
             if (TokenHandler.isUsable(token, now)) {
                 for (String tenant : addMember("token " + token.id(), token.role(), token.tags(), false)) {
+                    if (token.name() != null) {
+                        addMatch("node:" + token.name(), tenant);
+                    }
                     if (token.address() != null) {
                         tenantNetworks.add(Map.entry(token.address().toPrefix(), tenant));
                     }
@@ -129,7 +132,10 @@ final class TenantIsolationChecker {
     private static boolean needsCheck(Command command) {
         if (command instanceof InternalCommand.CreateToken token) {
             // The check scans all nodes, so skip the common token that grants nothing besides the tenant's tag.
-            return token.tags().size() > 1 || token.role() != NodeRole.PEER || token.address() != null;
+            return token.tags().size() > 1
+                    || token.role() != NodeRole.PEER
+                    || token.address() != null
+                    || token.name() != null;
         }
         return command instanceof Command.SetPolicy set
                 ? set.mergeTenants() == null

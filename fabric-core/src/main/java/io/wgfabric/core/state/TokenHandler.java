@@ -7,6 +7,7 @@ import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
@@ -35,6 +36,12 @@ final class TokenHandler {
         if (error != null) {
             return rejected(command.token(), Reason.INVALID, error);
         }
+        NodeName name = command.name();
+        CommandHandlerResult nameRejection =
+                name == null ? null : NameGuard.validateNotReserved(tx, command.token(), name);
+        if (nameRejection != null) {
+            return nameRejection;
+        }
         Instant notBefore =
                 Objects.requireNonNullElse(command.notBefore(), tx.time).truncatedTo(ChronoUnit.SECONDS);
         Instant expires = notBefore.plus(command.ttl());
@@ -46,7 +53,7 @@ final class TokenHandler {
         }
         if (command.address() != null) {
             TemplatedMessage addressError =
-                    tx.addresses.checkAvailable(command.address(), null, command.token(), tx.time);
+                    tx.addresses.checkAvailable(command.address(), name, command.token(), tx.time);
             if (addressError != null) {
                 return rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
             }
@@ -74,15 +81,18 @@ final class TokenHandler {
                         null,
                         TreePSet.empty(),
                         command.approval(),
-                        command.grace()));
+                        command.grace(),
+                        name));
         tx.events.add(new Event.TokenCreated(command.token()));
-        return accepted(
-                command.token(),
+        TemplatedMessage detail = TemplatedMessage.of(
                 "role %s, uses %s, expires %s%s",
                 command.role().text(),
                 command.uses() == 0 ? "unlimited" : command.uses(),
                 expires,
                 command.approval() == null ? "" : TemplatedMessage.of(", approval required"));
+        return name == null
+                ? accepted(command.token(), detail)
+                : accepted(command.token(), "%s, name %s", detail, name);
     }
 
     static @Nullable TemplatedMessage validate(Set<String> tags) {

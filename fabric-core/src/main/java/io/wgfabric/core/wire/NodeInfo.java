@@ -108,13 +108,18 @@ public record NodeInfo(
         }
     }
 
-    /** How and when a node joined. An ephemeral node is removed once it has been offline for {@code graceSeconds}. */
+    /**
+     * How and when a node joined. An ephemeral node is removed once it has been offline for {@code graceSeconds}.
+     *
+     * @param selfNamed true if no operator has assigned or approved the node's name; otherwise absent
+     */
     public record JoinInfo(
             SortedSet<String> tags,
             boolean ephemeral,
             @Nullable Long graceSeconds,
             @Nullable TokenId token,
-            Instant joined) {}
+            Instant joined,
+            @Nullable Boolean selfNamed) {}
 
     /**
      * Describes which traffic a node forwards for other nodes.
@@ -171,7 +176,13 @@ public record NodeInfo(
                 node.endpoints(),
                 node.services(),
                 node.keys(),
-                new JoinInfo(node.tags(), node.ephemeral(), grace, node.token(), node.joined()),
+                new JoinInfo(
+                        node.tags(),
+                        node.ephemeral(),
+                        grace,
+                        node.token(),
+                        node.joined(),
+                        node.isSelfNamed() ? true : null),
                 new RoutingInfo(
                         node.isHub(),
                         advertised.isEmpty() ? null : advertised,

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param state the {@link Token.State} in lower case with dashes
  * @param uses the maximum number of joins; 0 for unlimited
  * @param nodes the current members that joined with the token
+ * @param name the name that the token assigns; absent if nodes choose their own
  */
 public record TokenInfo(
         TokenId id,
@@ -39,7 +40,8 @@ public record TokenInfo(
         @Nullable Instant revoked,
         SortedSet<NodeId> nodes,
         boolean needsApproval,
-        @Nullable Long graceSeconds) {
+        @Nullable Long graceSeconds,
+        @Nullable NodeName name) {
 
     public static TokenInfo of(Token token, Instant now) {
         return new TokenInfo(
@@ -57,7 +59,8 @@ public record TokenInfo(
                 token.revoked(),
                 token.nodes(),
                 token.needsApproval(),
-                token.grace() == null ? null : token.grace().toSeconds());
+                token.grace() == null ? null : token.grace().toSeconds(),
+                token.name());
     }
 
     /** A node that joined with a token. {@code removed} is null while the node is still a member. */

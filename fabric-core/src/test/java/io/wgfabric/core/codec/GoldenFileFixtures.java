@@ -173,7 +173,21 @@ public final class GoldenFileFixtures {
         Duration grace = Duration.ofMinutes(20);
         commands.put(
                 "create-token-1-approval",
-                new CreateToken(TOKEN, NodeRole.PEER, null, hour, 0, new TreeSet<>(), null, true, true, grace));
+                new CreateToken(TOKEN, NodeRole.PEER, null, hour, 0, new TreeSet<>(), null, true, true, grace, null));
+        commands.put(
+                "create-token-1-name",
+                new CreateToken(
+                        TOKEN,
+                        NodeRole.PEER,
+                        null,
+                        hour,
+                        1,
+                        new TreeSet<>(),
+                        null,
+                        false,
+                        null,
+                        null,
+                        new NodeName("db-1")));
         commands.put("revoke-token-1", new Command.RevokeToken(TOKEN, true));
         NodeName m1 = new NodeName("m1");
         commands.put("join-node-1", new JoinNode(TOKEN, NODE, NodeRole.MGMT, m1, KEYS, ENDPOINTS, SERVICES));

@@ -92,7 +92,7 @@ class NodeExpiryAndRotationTest {
     private void joinEphemeral(@Nullable Duration grace) {
         TokenId token = TokenId.of(1);
         submit(new InternalCommand.CreateToken(
-                token, NodeRole.PEER, null, Duration.ofDays(1), 0, new TreeSet<>(), null, true, null, grace));
+                token, NodeRole.PEER, null, Duration.ofDays(1), 0, new TreeSet<>(), null, true, null, grace, null));
         submit(
                 new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
                 TestStateMachine.joinNode(token, 1, NodeRole.PEER));

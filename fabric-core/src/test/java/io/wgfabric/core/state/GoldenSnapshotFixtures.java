@@ -88,6 +88,7 @@ public final class GoldenSnapshotFixtures {
             draft.cluster = Objects.requireNonNull(draft.cluster).withProvider(GoldenFileFixtures.PROVIDER);
         });
         states.put("state-1-provider", withProvider);
+        states.put("state-1-names", withNameOrigins());
         return states;
     }
 
@@ -201,6 +202,32 @@ public final class GoldenSnapshotFixtures {
                 base.nodes().plus(NODE, hub.withRouting(hub.routing().withBypassed(true))));
     }
 
+    private static FabricState withNameOrigins() {
+        Token named = new Token(
+                TokenId.of(6),
+                NodeRole.PEER,
+                TIME,
+                TIME,
+                LATER,
+                1,
+                0,
+                new TreeSet<>(),
+                null,
+                false,
+                null,
+                new TreeSet<>(),
+                null,
+                null,
+                new NodeName("db-1"));
+        return ClusterStateFixtures.modify(baseState(), draft -> {
+            draft.tokens = draft.tokens.plus(named.id(), named);
+            for (Node node : draft.nodes().values()) {
+                draft.updateNode(
+                        node.withNameOrigin(node.isManager() ? Node.NameOrigin.OPERATOR : Node.NameOrigin.NODE));
+            }
+        });
+    }
+
     private static FabricState withDevice() {
         FabricState base = baseState();
         List<Prefix> site = List.of(Prefix.parse("192.168.7.0/24"));
@@ -272,8 +299,8 @@ public final class GoldenSnapshotFixtures {
         TreeSet<String> tags = new TreeSet<>(List.of("core"));
         Address address = Address.parse("10.80.0.1");
         TreeSet<NodeId> nodes = new TreeSet<>(List.of(NODE));
-        Token used =
-                new Token(TOKEN, NodeRole.MGMT, TIME, TIME, LATER, 2, 1, tags, address, true, LATER, nodes, null, null);
+        Token used = new Token(
+                TOKEN, NodeRole.MGMT, TIME, TIME, LATER, 2, 1, tags, address, true, LATER, nodes, null, null, null);
         Token unlimited = unlimitedToken(5, false, null, null);
         return TreePMap.singleton(used.id(), used).plus(unlimited.id(), unlimited);
     }
@@ -296,7 +323,8 @@ public final class GoldenSnapshotFixtures {
                 null,
                 new TreeSet<>(),
                 approval,
-                grace);
+                grace,
+                null);
     }
 
     private static AddressAllocator addresses(TreePMap<Address, NodeId> leases, List<Prefix> pools) {

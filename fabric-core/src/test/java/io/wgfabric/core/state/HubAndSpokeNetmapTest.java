@@ -98,6 +98,7 @@ class HubAndSpokeNetmapTest {
 
     @Test
     void spokeNetmapChangesOnlyForNodesItsFilterAllows() {
+        machine.commit(new Command.ApproveNode(NodeId.of(2)));
         AccessRule rule = new AccessRule(
                 List.of(PolicySelector.parse("tag:web")),
                 List.of(PolicySelector.parse("node:node2")),

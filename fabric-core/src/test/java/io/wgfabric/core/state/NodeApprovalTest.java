@@ -31,7 +31,7 @@ class NodeApprovalTest {
         return machine.apply(
                 SYSTEM,
                 new InternalCommand.CreateToken(
-                        token, role, null, Duration.ofHours(1), 0, new TreeSet<>(), null, false, true, null));
+                        token, role, null, Duration.ofHours(1), 0, new TreeSet<>(), null, false, true, null, null));
     }
 
     private boolean isInNetmap(long node) {
@@ -115,7 +115,7 @@ class NodeApprovalTest {
     void falseApprovalFlagEqualsDefault() {
         InternalCommand.CreateToken plain = machine.createToken(1, NodeRole.PEER, 1);
         var explicit = new InternalCommand.CreateToken(
-                plain.token(), NodeRole.PEER, null, plain.ttl(), 1, plain.tags(), null, false, false, null);
+                plain.token(), NodeRole.PEER, null, plain.ttl(), 1, plain.tags(), null, false, false, null, null);
         assertEquals(plain, explicit);
         assertEquals(1, plain.contentFeatureLevel());
     }

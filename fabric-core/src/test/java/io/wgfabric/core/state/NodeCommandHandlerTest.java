@@ -47,6 +47,7 @@ class NodeCommandHandlerTest {
     @Test
     void renameMovesReservationsAndFreesOldName() {
         Address address = machine.node(1).addresses().get(0);
+        machine.commit(new Command.ApproveNode(NodeId.of(1)));
         machine.commit(new ReserveAddress(address, new NodeName("node1")));
         machine.commit(rename(1, "web-1"));
 

@@ -119,7 +119,7 @@ class StateMachineDeterminismTest {
     private static Command withApproval(InternalCommand.CreateToken base) {
         Duration grace = Duration.ofSeconds(90);
         return new InternalCommand.CreateToken(
-                base.token(), base.role(), null, base.ttl(), base.uses(), base.tags(), null, true, true, grace);
+                base.token(), base.role(), null, base.ttl(), base.uses(), base.tags(), null, true, true, grace, null);
     }
 
     private static Command randomActivation(Random random, FabricState state, NodeId fallback) {

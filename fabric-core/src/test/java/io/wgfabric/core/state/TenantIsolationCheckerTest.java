@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +34,9 @@ class TenantIsolationCheckerTest {
         for (int i = 1; i <= names.length; i++) {
             machine.commit(new InternalCommand.AddTenant("tenant:" + names[i - 1]));
             machine.join(token, i).orThrow();
+            if (machine.node(i).isSelfNamed()) {
+                machine.commit(new Command.ApproveNode(NodeId.of(i)));
+            }
             machine.commit(tag(i, "tenant:" + names[i - 1], "box"));
         }
     }
@@ -42,8 +46,22 @@ class TenantIsolationCheckerTest {
     }
 
     private static Command token(String... tags) {
+        return namedToken(null, tags);
+    }
+
+    private static Command namedToken(@Nullable NodeName name, String... tags) {
         return new InternalCommand.CreateToken(
-                TokenId.of(9), NodeRole.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(List.of(tags)), null, false);
+                TokenId.of(9),
+                NodeRole.PEER,
+                null,
+                Duration.ofHours(1),
+                1,
+                new TreeSet<>(List.of(tags)),
+                null,
+                false,
+                null,
+                null,
+                name);
     }
 
     private Command addRule(String from, String to, boolean confirmed) {
@@ -105,6 +123,7 @@ class TenantIsolationCheckerTest {
         assertRejected("rule 3", tag(1, "tenant:a", "shared"));
         assertRejected("rule 3", token("tenant:a", "shared"));
         assertRejected("rule 4", new Command.RenameNode(NodeId.of(1), new NodeName("shared")));
+        assertRejected("rule 4", namedToken(new NodeName("shared"), "tenant:a"));
         assertRejected("rule 5", new Command.ApproveRoutes(NodeId.of(1), List.of(subnet)));
         machine.commit(tag(1, "tenant:b"));
     }

@@ -168,7 +168,7 @@ public final class FabricClient {
         return list(nodePath(node) + "/pairs", PairInfo.class);
     }
 
-    /** Approves a pending node. */
+    /** Approves a pending node, or the name that a node chose for itself. */
     public ManagerResponse<NodeInfo> approveNode(String node) {
         return call("POST", nodePath(node) + "/approve", null, NodeInfo.class);
     }

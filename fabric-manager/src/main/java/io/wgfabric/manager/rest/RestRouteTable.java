@@ -193,7 +193,7 @@ final class RestRouteTable {
                         .withSummary("Releases a node from quarantine.")
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/approve", nodes::approve, OPERATOR, MANAGER)
-                        .withSummary("Approves a pending node.")
+                        .withSummary("Approves a pending node, or the name that a node chose for itself.")
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/renew", nodes::renew, OPERATOR, MANAGER)
                         .withSummary("Readmits a node whose certificate expired too long ago to renew automatically.")

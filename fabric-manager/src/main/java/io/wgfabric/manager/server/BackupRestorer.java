@@ -4,6 +4,7 @@ import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
@@ -117,6 +118,7 @@ public final class BackupRestorer {
     public Revision execute(
             Path dataDirectory, ServerSettings settings, String user, String reason, ManagerDependencies environment)
             throws IOException {
+        new NodeName(settings.name()).requireUnreserved();
         AdvertisedAddresses baseAddresses = ManagerLauncher.preflight(settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
         FabricStateReplica fabric = null;

@@ -3,6 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.log.ReplicatedLog;
@@ -110,6 +111,7 @@ public final class FixedMembershipLauncher {
                 ManagerLauncher.requireRestartable(directory, settings, environment);
                 directory.updateSettings(settings);
             } else if (!directory.hasOperator()) {
+                new NodeName(settings.name()).requireUnreserved();
                 if (settings.tunnel()) {
                     environment.agentLauncher().check(settings);
                 }

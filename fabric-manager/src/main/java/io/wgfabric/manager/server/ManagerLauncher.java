@@ -47,6 +47,8 @@ final class ManagerLauncher {
     static ManagerServer init(
             Path dataDirectory, ServerSettings settings, List<Prefix> pools, ManagerDependencies environment)
             throws IOException {
+        // The first manager joins at the initial feature level, at which the state machine accepts reserved names.
+        new NodeName(settings.name()).requireUnreserved();
         AdvertisedAddresses baseAddresses = preflight(settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
         FabricStateReplica fabric = null;

@@ -1,6 +1,6 @@
 import { byName, list, mutate } from "./api.js";
 import { confirmDialog, runAction } from "./dialog.js";
-import { button, el, field, formatAge, formatBytes, input, relativeTime, render, roleLabel, splitList, status, table } from "./dom.js";
+import { button, checkbox, el, field, formatAge, formatBytes, input, relativeTime, render, roleLabel, splitList, status, table } from "./dom.js";
 import { addNode } from "./tokens.js";
 
 export const title = "Nodes";
@@ -25,16 +25,18 @@ async function confirmAction(node, verb, text, successText, danger, method, suff
 async function edit(node) {
   const values = await confirmDialog(`Edit ${node.name}`, "The name is used in DNS. The access policy selects nodes by name and tags.", "Save", [
     field("Name", input("node-name", { value: node.name, required: true, maxlength: "63" })),
-    field("Tags (comma-separated)", input("node-tags", { value: node.tags.join(", ") }))]);
+    field("Tags (comma-separated)", input("node-tags", { value: node.tags.join(", ") })),
+    ...(node.selfNamed ? [checkbox("node-approve", "Approve what this node calls itself, for use in policies, reservations and DNS records")] : [])]);
   return values && runAction(async () => {
     const [name, tags] = [values["node-name"].trim(), splitList(values["node-tags"])];
     if (name !== node.name) await mutate("PUT", nodePath(node, "/name"), { name });
+    else if (values["node-approve"] === "on") await mutate("POST", nodePath(node, "/approve"));
     if (tags.join() !== node.tags.join()) await mutate("PUT", nodePath(node, "/tags"), { tags });
   }, "Changes saved");
 }
 
 const ACTIONS = {
-  Approve: (node) => confirmAction(node, "Approve", "The node will be admitted to the mesh.", "approved", false, "POST", "/approve"),
+  Approve: (node) => confirmAction(node, "Approve", "The node will be admitted to the mesh, with all access that is granted to its name.", "approved", false, "POST", "/approve"),
   Release: (node) => confirmAction(node, "Release", "The node will leave quarantine and rejoin the mesh.", "released", false, "POST", "/release"),
   Edit: edit,
   Rotate: (node) => confirmAction(node, "Rotate", "The node will generate new keys without dropping packets.", "is rotating its keys", false, "POST", "/rotate"),

@@ -32,9 +32,10 @@ function showToken(container, created, onDone = () => container.replaceChildren(
 export async function addNode(context) {
   const values = await confirmDialog("Add node", "Generate a join command to run as root on the new node. It can be used once and expires in 1 hour.", "Generate command", [
     field("Role", select("machine-role", [["peer", "peer"], ...(context.isAdmin ? [["mgmt", "manager"]] : [])])),
+    field("Node name (default: its hostname)", input("machine-name", { maxlength: "63" })),
     field("Tags (comma-separated)", input("machine-tags"))]);
   const created = values && await runAction(
-    () => mutate("POST", "/v1/tokens", { role: values["machine-role"], tags: splitList(values["machine-tags"]) }), "Token created");
+    () => mutate("POST", "/v1/tokens", { role: values["machine-role"], name: values["machine-name"].trim() || undefined, tags: splitList(values["machine-tags"]) }), "Token created");
   if (created) {
     showDialog("Add node", (container, close) => showToken(container, created, close));
   }
@@ -46,12 +47,14 @@ function createTokenForm(context) {
     field("Role", select("role", [["peer", "peer"], ["device", "device"], ["mgmt", "manager"]])),
     field("Valid for", select("ttl", TTL_OPTIONS)),
     field("Maximum uses (0 = unlimited)", input("uses", { type: "number", min: "0", max: "1000000", value: "1", required: true })),
+    field("Node name (optional)", input("name", { maxlength: "63" })),
     field("Tags (comma-separated)", input("tags")),
     checkbox("ephemeral", "Ephemeral nodes"),
     checkbox("approval", "Require approval")];
   return el("section", { class: "card" }, form("Create token", fields, async (values) => {
     const created = await runAction(() => mutate("POST", "/v1/tokens", {
       role: values.role,
+      name: values.name.trim() || undefined,
       ttlSeconds: Number(values.ttl),
       uses: Number(values.uses),
       tags: splitList(values.tags),
@@ -96,7 +99,7 @@ export function mount(container, context) {
         ["ID", "State", "Role", "Used", "Expires", "Tags", "Nodes", "Actions"],
         tokens.map((token) => [
           mono(token.id), status(token.state),
-          roleLabel(token) + (token.ephemeral ? ", ephemeral" : "") + (token.needsApproval ? ", requires approval" : ""),
+          roleLabel(token) + (token.name ? ` named ${token.name}` : "") + (token.ephemeral ? ", ephemeral" : "") + (token.needsApproval ? ", requires approval" : ""),
           `${token.used} of ${token.uses === 0 ? "unlimited" : token.uses}`,
           relativeTime(token.expires), [...token.tags].join(", "), String(token.nodes.length),
           context.canWrite && token.revoked === undefined

@@ -24,7 +24,7 @@ class IpAddressResourceTest extends ManagerTestBase {
         assertStatus(201, response);
         assertEquals("reserved", response.json().path("state").asString());
         assertEquals("db-1", response.json().path("reservedFor").asString());
-        TestManager.JoinedNode node = manager.join("db-1");
+        TestManager.JoinedNode node = manager.joinPending("db-1");
         assertEquals("10.0.7.7", node.joinResponse().node().addresses().get(0).toString());
         JsonNode last = get("/v1/ipam/addresses?after=10.0.7.6").path("items").path(0);
         assertEquals("leased", last.path("state").asString());

@@ -130,6 +130,7 @@ final class ApiAuthorizationFixture implements AutoCloseable {
                 null,
                 false,
                 true,
+                null,
                 null));
         return newNode(manager, token);
     }

@@ -104,6 +104,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     @Test
     void enforcesPolicyOnDeviceTraffic() {
         assertTrue(db.host().isConnectionRefused(phoneAddress, PORT));
+        cluster.runCliJson("node", "approve", "db");
         Path policy = TestFileUtils.write(network.directory().resolve("policy.yaml"), """
                 rules:
                   - {from: ["role:device"], to: ["node:db"], ports: [tcp/5432]}

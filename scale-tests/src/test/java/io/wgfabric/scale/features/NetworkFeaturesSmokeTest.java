@@ -86,6 +86,7 @@ final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
     void nodeNamesAndRecordsResolve() {
         awaitConnection(web, "db", POSTGRES, web.v4());
 
+        cluster.runCliJson("node", "approve", "db");
         cluster.runCliJson("dns", "add", "orders", "CNAME", "db");
 
         table.addRow("DNS record added", awaitConnection(web, "orders.fabric.internal", POSTGRES, web.v4()));

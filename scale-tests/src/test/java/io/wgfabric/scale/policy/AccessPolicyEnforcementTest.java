@@ -87,6 +87,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
         addProbes(
                 "printer", addHostBehindDb("printer", "10.3.1.2", "fd00:3::"), List.of(cluster.manager(), web, laptop));
         advertiseAndApprove(db, DB_SUBNETS);
+        cluster.runCliJson("node", "approve", "laptop");
         cluster.runCliJson("node", "tag", "web", "+web");
         cluster.runCliJson("node", "tag", "db", "+db");
         Path policy = TestFileUtils.write(network.directory().resolve("policy.yaml"), POLICY);

@@ -40,6 +40,7 @@ final class PolicyPropagationTest extends NamespaceTestBase {
         // Give the managers CPU priority, because in production they have dedicated hosts.
         cluster.managers().forEach(manager -> manager.setCpuWeight(PEERS));
         cluster.addPeers(PEERS);
+        cluster.runCliJson("node", "approve", "p1");
         cluster.awaitMesh().requireComplete();
         cluster.peers().forEach(peer -> {
             List<String> monitor = List.of("stdbuf", "-oL", "nft", "monitor", "rules");

@@ -1,0 +1,139 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.Node.NameOrigin;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.policy.PolicyVersion;
+import io.wgfabric.api.security.Token;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ensures that a name that a node chose for itself grants nothing. The invariant is that no retained policy version,
+ * address reservation or DNS record refers to the name of an active node that {@link Node#isSelfNamed named itself}.
+ * Whichever comes second, the node or the reference, is rejected.
+ *
+ * <p>Each {@code validate} method returns a rejection, or null if the command may proceed.
+ */
+final class NameGuard {
+    private NameGuard() {}
+
+    static boolean isEnabled(StateTransaction tx) {
+        return FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.STRICT_GRANTS);
+    }
+
+    static @Nullable CommandHandlerResult validateNotReserved(StateTransaction tx, Object subject, NodeName name) {
+        return isEnabled(tx) && name.isReserved() ? rejected(subject, Reason.INVALID, name.reservedError()) : null;
+    }
+
+    /** Returns who chose the name of a joining node. A node without a token is added by an operator. */
+    static @Nullable NameOrigin originOf(StateTransaction tx, @Nullable Token token, NodeName name) {
+        if (!isEnabled(tx)) {
+            return null;
+        }
+        // A manager could approve itself, and a node cannot choose its ID.
+        if (token == null || token.name() != null || token.role() == NodeRole.MGMT || NodeId.isValid(name.text())) {
+            return NameOrigin.OPERATOR;
+        }
+        return replacesLegacyNode(tx, token, name) ? null : NameOrigin.NODE;
+    }
+
+    /**
+     * Returns whether the name last belonged to an ephemeral node of this token that predates name origins. Such a node
+     * joins again whenever it restarts, so an upgrade would otherwise lock it out.
+     */
+    private static boolean replacesLegacyNode(StateTransaction tx, Token token, NodeName name) {
+        return token.ephemeral()
+                && holderOf(tx, name)
+                        .or(() -> tx.removedNodes.findNewest(node -> node.name().equals(name)))
+                        .filter(node -> node.nameOrigin() == null && token.id().equals(node.token()))
+                        .isPresent();
+    }
+
+    static Node approveName(StateTransaction tx, Node node) {
+        return isEnabled(tx) ? node.withNameOrigin(NameOrigin.OPERATOR) : node;
+    }
+
+    /** Checks that a new node may take a name. A node that will await approval may ask for any name. */
+    static @Nullable CommandHandlerResult validateClaim(
+            StateTransaction tx, NodeId node, NodeName name, @Nullable NameOrigin origin, @Nullable Token token) {
+        if (origin != NameOrigin.NODE
+                || (token != null && token.needsApproval())
+                || !(isReferenced(tx, name) || hasUsableToken(tx, name))) {
+            return null;
+        }
+        String advice = token == null
+                ? "import the device under another name, then use 'fabric node rename'"
+                : "choose another name, or ask for a token for this one: fabric token create --role "
+                        + token.role().text() + " --name " + name;
+        String template = "the name %s is protected because the cluster's configuration refers to it; %s";
+        return rejected(node, Reason.NOT_ALLOWED, template, name, advice);
+    }
+
+    /** Checks that a command may add references to these names. */
+    static @Nullable CommandHandlerResult validateReferences(
+            StateTransaction tx, Object subject, Stream<NodeName> names) {
+        List<NodeName> unapproved = names.distinct()
+                .filter(name -> holderOf(tx, name)
+                        .filter(node -> node.isSelfNamed() && !node.isPending())
+                        // A node that was quarantined while pending must not block changes to the policy.
+                        .filter(node -> node.isActive() || !isReferenced(tx, name))
+                        .isPresent())
+                .toList();
+        return unapproved.isEmpty()
+                ? null
+                : rejected(subject, Reason.NODE_WRONG_STATE, NodeName.unapprovedError(unapproved));
+    }
+
+    static boolean isReferenced(StateTransaction tx, NodeName name) {
+        PolicySelector selector = new PolicySelector(PolicySelector.Kind.NODE, name.text());
+        return tx.addresses.reservedFor(name, true) != null
+                || tx.addresses.reservedFor(name, false) != null
+                || records(tx).anyMatch(record -> record.target().equals(name.text()))
+                || selectors(tx).anyMatch(selector::equals);
+    }
+
+    /** Returns whether a DNS record or a policy distinguishes this address from the rest of its pool. */
+    static boolean isReferenced(StateTransaction tx, Address address) {
+        List<Prefix> pools = tx.requireCluster().pools();
+        return records(tx).anyMatch(record -> address.equals(record.address()))
+                || selectors(tx)
+                        .filter(selector -> selector.kind() == PolicySelector.Kind.NETWORK)
+                        .map(PolicySelector::prefix)
+                        .anyMatch(prefix ->
+                                prefix.contains(address) && pools.stream().noneMatch(prefix::contains));
+    }
+
+    private static Stream<DnsRecord> records(StateTransaction tx) {
+        return tx.requireCluster().dns().records().stream();
+    }
+
+    private static Stream<PolicySelector> selectors(StateTransaction tx) {
+        return tx.requireCluster().policyVersions().stream()
+                .map(PolicyVersion::policy)
+                .filter(Objects::nonNull)
+                .flatMap(AccessPolicy::grantingSelectors);
+    }
+
+    private static boolean hasUsableToken(StateTransaction tx, NodeName name) {
+        return tx.tokens.values().stream()
+                .anyMatch(token -> name.equals(token.name()) && TokenHandler.isUsable(token, tx.time));
+    }
+
+    private static Optional<Node> holderOf(StateTransaction tx, NodeName name) {
+        return Optional.ofNullable(tx.ownerOf(name)).map(tx.nodes()::get);
+    }
+}
