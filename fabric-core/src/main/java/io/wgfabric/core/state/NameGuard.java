@@ -109,7 +109,7 @@ final class NameGuard {
     /** Returns whether a DNS record or a policy distinguishes this address from the rest of its pool. */
     static boolean isReferenced(StateTransaction tx, Address address) {
         List<Prefix> pools = tx.requireCluster().pools();
-        return records(tx).anyMatch(record -> address.equals(record.address()))
+        return records(tx).anyMatch(record -> Objects.equals(record.address(), address))
                 || selectors(tx)
                         .filter(selector -> selector.kind() == PolicySelector.Kind.NETWORK)
                         .map(PolicySelector::prefix)

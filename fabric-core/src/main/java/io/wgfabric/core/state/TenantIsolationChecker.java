@@ -18,9 +18,9 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -48,15 +48,15 @@ final class TenantIsolationChecker {
 
     private final List<AccessRule> rules;
     private final List<Prefix> pools;
-    private final SortedSet<String> tenants = new TreeSet<>();
+    private final NavigableSet<String> tenants = new TreeSet<>();
 
     /** The tenants that have a node or a usable token. */
-    private final SortedSet<String> populated = new TreeSet<>();
+    private final NavigableSet<String> populated = new TreeSet<>();
 
     /** The nodes and tokens that see several tenants, because they belong to several or are a hub. */
-    private final SortedSet<String> sharedMembers = new TreeSet<>();
+    private final NavigableSet<String> sharedMembers = new TreeSet<>();
 
-    private final SortedMap<String, SortedSet<String>> tenantsBySelector = new TreeMap<>();
+    private final SortedMap<String, NavigableSet<String>> tenantsBySelector = new TreeMap<>();
     private final List<Map.Entry<Prefix, String>> tenantNetworks = new ArrayList<>();
 
     private TenantIsolationChecker(Cluster cluster, Collection<Node> nodes, Collection<Token> tokens, Instant now) {
@@ -175,7 +175,7 @@ final class TenantIsolationChecker {
 
     private Stream<String> matchingTenants(PolicySelector selector) {
         if (selector.kind() != PolicySelector.Kind.NETWORK) {
-            return tenantsBySelector.getOrDefault(selector.toString(), Collections.emptySortedSet()).stream();
+            return tenantsBySelector.getOrDefault(selector.toString(), Collections.emptyNavigableSet()).stream();
         }
         Prefix range = selector.prefix();
         // A node of any tenant can later be allocated an address in a range of a pool.
