@@ -109,7 +109,7 @@ public final class Agent implements AutoCloseable {
      */
     public static Agent start(LocalNodeStore store, List<String> preferredManagers, WireGuardBackend tunnel)
             throws IOException {
-        var host = new HostConfigurator(store.hostSettings(), store.identity());
+        var host = new HostConfigurator(store.hostSettings(), store.identity(), preferredManagers);
         Agent agent = new Agent(store, preferredManagers, tunnel, host, AgentClock.SYSTEM);
         agent.restoreNetmap(preferredManagers);
         agent.loop.watchForChanges();

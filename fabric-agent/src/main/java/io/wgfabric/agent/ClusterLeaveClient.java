@@ -60,7 +60,7 @@ public final class ClusterLeaveClient {
             new ForwardingConfigurator(interfaces, store.hostSettings().forwarding(), firewall)
                     .apply(ForwardingConfigurator.Config.NONE, HostInterfaces.read(interfaces));
             new PacketFilter(firewall, interfaceName).remove();
-            new DnsConfigurator(interfaceName).clear();
+            new DnsConfigurator(store.identity(), List.of()).clear();
             new FirewallAllowRules(interfaces).apply(List.of(), false);
             RouteConfig noRoutes = RouteConfig.empty(ports);
             tunnel.applyRouting(noRoutes);

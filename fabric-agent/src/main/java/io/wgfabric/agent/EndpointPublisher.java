@@ -12,6 +12,7 @@ import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -28,6 +29,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +62,12 @@ final class EndpointPublisher {
     private @Nullable List<Address> addresses;
 
     private boolean observedByManager;
+    private Predicate<Address> isOverlay = address -> false;
+
+    /** Whether the managers have confirmed that this node does not disable IPv6. It may have no IPv6 address. */
+    private boolean ipv6Confirmed;
+
+    private @Nullable LogMessageThrottle ipv6Backoff;
 
     EndpointPublisher(
             IdentityStore.Identity identity,
@@ -84,6 +92,7 @@ final class EndpointPublisher {
      * and resolves the managers' host names.
      */
     void refreshUnderlay(@Nullable Netmap netmap, boolean subnetsDue, boolean leakCheckDue) {
+        isOverlay = netmap == null ? isOverlay : netmap::isOverlayAddress;
         if (netmap != null && (addresses == null || subnetsDue)) {
             addresses = null;
             networks.refresh(netmap.pools());
@@ -99,8 +108,10 @@ final class EndpointPublisher {
      * packets from this node.
      */
     void onObserved(String manager, @Nullable Endpoint endpoint) {
-        observedByManager |= endpoint != null;
-        discovery.observe(manager, endpoint);
+        if (endpoint != null && !isOverlay.test(endpoint.address())) {
+            observedByManager = true;
+            discovery.observe(manager, endpoint);
+        }
     }
 
     /**
@@ -114,8 +125,9 @@ final class EndpointPublisher {
         if (self == null || identity.role() != NodeRole.PEER) {
             return false;
         }
-        List<Address> localAddresses =
-                addresses == null ? UnderlayAddressFinder.discover(identity.advertise(), client.managers()) : addresses;
+        List<Address> localAddresses = addresses == null
+                ? UnderlayAddressFinder.discover(identity.advertise(), client.managers(), isOverlay)
+                : addresses;
         addresses = localAddresses;
         discovery.retain(client.managers());
         if (stunDue && !observedByManager) {
@@ -127,6 +139,33 @@ final class EndpointPublisher {
         update.ifPresent(this::send);
         boolean starting = clock.instant().isBefore(startedAt.plus(STARTUP_PERIOD));
         return discovery.hasPendingUpdate(self.endpoints()) || (starting && !discovery.hasObservations());
+    }
+
+    /** Reports whether this host has IPv6 disabled, if the netmap shows otherwise. */
+    void publishIpv6State(@Nullable Netmap netmap, @Nullable Member self) {
+        if (netmap == null
+                || self == null
+                || !networks.hasHostInterface()
+                || netmap.pools().stream().allMatch(Prefix::isV4)
+                || self.addresses().stream().noneMatch(Address::isV4)) {
+            return;
+        }
+        boolean enabled = !LocalNetworkMonitor.isIpv6Disabled(String.valueOf(identity.interfaceName()));
+        boolean published = !self.addresses().stream().allMatch(Address::isV4);
+        ipv6Confirmed &= enabled && !published;
+        if (enabled == published || ipv6Confirmed) {
+            ipv6Backoff = null;
+        } else if (ipv6Backoff == null || ipv6Backoff.isDue(clock.nanoTime())) {
+            ipv6Backoff = ipv6Backoff == null ? new LogMessageThrottle(clock.nanoTime()) : ipv6Backoff;
+            try {
+                var request = new ApiRequests.SetIpv6Request(enabled);
+                client.call("PUT", "/v1/nodes/" + identity.node() + "/ipv6", request, Void.class);
+                ipv6Confirmed = enabled;
+            } catch (ControlPlaneException e) {
+                // Older managers do not support this request.
+                LOGGER.log(Level.DEBUG, "Failed to report the IPv6 state of this node: {0}", e.getMessage());
+            }
+        }
     }
 
     private void send(NodeEndpoints endpoints) {
@@ -154,6 +193,7 @@ final class EndpointPublisher {
                 new InetSocketAddress(manager.substring(0, manager.lastIndexOf(':')), StunCodec.PORT);
         try (DatagramSocket socket = new DatagramSocket()) {
             StunClient.query(socket, server, DISCOVERY_INTERVAL)
+                    .filter(observed -> !isOverlay.test(observed.address()))
                     .ifPresent(observed ->
                             discovery.observe(manager, new Endpoint(observed.address(), identity.mainPort())));
         } catch (IOException | IllegalArgumentException e) {

@@ -58,14 +58,14 @@ final class HostConfigurator implements ReconcileLoop.Host {
     private List<Prefix> advertisedRoutes = List.of();
     private @Nullable List<AccessRule> rules;
 
-    HostConfigurator(HostSettingsStore settings, IdentityStore.Identity identity) {
+    HostConfigurator(HostSettingsStore settings, IdentityStore.Identity identity, List<String> preferredManagers) {
         this.settings = settings;
         role = identity.role();
         String interfaceName = identity.interfaceName();
         interfaces = interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
         leakGuard = new OverlayTrafficLeakGuard(firewall, interfaceName);
         forwarding = new ForwardingConfigurator(interfaces, settings.forwarding(), firewall);
-        dns = new DnsConfigurator(interfaceName);
+        dns = new DnsConfigurator(identity, preferredManagers);
         filter = interfaceName == null ? null : new PacketFilter(firewall, interfaceName);
         meshExceptions = new FirewallAllowRules(
                 interfaceName == null ? Set.of() : WireGuardBackendFactory.interfaceNames(interfaceName));

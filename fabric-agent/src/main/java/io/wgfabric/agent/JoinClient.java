@@ -127,6 +127,9 @@ public final class JoinClient {
         JoinToken token = parseToken(options);
         if (options.interfaceName() != null) {
             requireNoOverlap(token, attached, WireGuardBackendFactory.interfaceNames(options.interfaceName()));
+            if (options.advertise() != null) {
+                UnderlayAddressFinder.requireOutsidePools(options.advertise(), token.pools());
+            }
             WireGuardBackendFactory.requireCreatable(options.interfaceName());
             UdpPortAvailabilityChecker.requireFreeWireGuard(options.mainPort(), options.sparePort());
         }
@@ -214,7 +217,10 @@ public final class JoinClient {
                 .toList();
         ControlPlaneClient client = new ControlPlaneClient(TlsContexts.context(trust), managers, null);
         KeyPair tls = store.pendingTlsKeys();
-        List<Address> addresses = UnderlayAddressFinder.discover(options.advertise(), managers);
+        List<Address> addresses = UnderlayAddressFinder.discover(
+                options.advertise(),
+                managers,
+                address -> token.pools().stream().anyMatch(pool -> pool.contains(address)));
         var endpoints = new NodeEndpoints(addresses, options.mainPort(), options.sparePort());
         var join = new JoinRequest(
                 request,

@@ -105,7 +105,8 @@ final class RouteConfigFactory {
                 member.endpoints().addresses().forEach(address -> endpoints.add(new Endpoint(address, port)));
             }
         }
-        endpoints.removeIf(endpoint -> self.endpoints().addresses().contains(endpoint.address()));
+        endpoints.removeIf(endpoint -> netmap.isOverlayAddress(endpoint.address())
+                || self.endpoints().addresses().contains(endpoint.address()));
         return endpoints;
     }
 

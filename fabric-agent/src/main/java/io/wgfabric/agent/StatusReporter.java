@@ -210,6 +210,7 @@ final class StatusReporter {
             rotator.rotateIfKeysMissing(receiver.self());
             boolean stunDue = suppressor.isPeriodEnd(DIAGNOSTICS_PERIOD);
             send();
+            endpoints.publishIpv6State(receiver.netmap(), receiver.self());
             if (endpoints.publish(receiver.self(), stunDue, this::queryObservedEndpoint)) {
                 scheduleHeartbeat(EndpointPublisher.DISCOVERY_INTERVAL);
             }

@@ -13,6 +13,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressRanges;
+import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.AgentlessDeviceSpec;
@@ -325,8 +326,22 @@ public final class AgentlessDeviceService {
                         .map(Address::toString))
                 .orElseThrow(() -> invalid("agentless devices have no gateway node to connect to;"
                         + " set one with 'fabric device gateways NODE'"));
+        if (spec.host() != null && isOverlayHost(view.cluster().orElseThrow(), host)) {
+            throw invalid("devices cannot connect to " + host + ", which is inside the overlay;"
+                    + " specify a public address or name of the gateways");
+        }
         int currentPort = current == null ? GatewaySettings.DEFAULT_PORT : current.port();
         return new GatewaySettings(key, host, Objects.requireNonNullElse(spec.port(), currentPort), addresses);
+    }
+
+    private static boolean isOverlayHost(Cluster cluster, String host) {
+        try {
+            Address address = Address.parse(host);
+            return cluster.pools().stream().anyMatch(pool -> pool.contains(address));
+        } catch (IllegalArgumentException e) {
+            // A custom cluster domain may also exist in public DNS.
+            return host.endsWith("." + DnsSettings.DEFAULT.domain());
+        }
     }
 
     public static GatewayList list(FabricStateView view) {

@@ -1,23 +1,29 @@
 package io.wgfabric.agent.dns;
 
+import static io.wgfabric.agent.dns.HostResolverConfig.DNS_PORT;
+
 import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.NetworkInterface;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DnsConfigurator {
     private static final Logger LOGGER = System.getLogger(DnsConfigurator.class.getName());
-    private static final Pattern NAMESERVER_LINE = Pattern.compile("(?m)^nameserver\\s+([0-9a-fA-F.:]+)\\s*$");
-    private static final int DNS_PORT = 53;
+    private static final Path HOSTNAME = Path.of("/proc/sys/kernel/hostname");
     private static final long RETRY_NANOS = Duration.ofSeconds(15).toNanos();
 
     /** The DNS domains registered with the host's resolver for one interface. Recreating the interface drops them. */
@@ -36,7 +41,8 @@ public final class DnsConfigurator {
 
     private final String interfaceName;
     private final boolean managesHostDns;
-    private final HostsFile hostsFile;
+    private final List<String> underlayHosts;
+    private final HostNamePublisher names;
     private final Map<Integer, DnsServer> servers = new HashMap<>();
     private volatile DnsServer.@Nullable DnsConfig config;
     private volatile DnsServer.@Nullable DnsConfig deviceConfig;
@@ -46,13 +52,32 @@ public final class DnsConfigurator {
     private @Nullable ResolverRegistration registration;
     private String lastError = "";
     private long lastAttemptNanos;
-    private boolean enabled;
 
-    /** @param interfaceName the overlay interface, or null if the application manages the tunnel and DNS itself */
-    public DnsConfigurator(@Nullable String interfaceName) {
-        this.interfaceName = String.valueOf(interfaceName);
-        managesHostDns = interfaceName != null && !HostsFile.isShared();
-        hostsFile = new HostsFile(HostsFile.DEFAULT_PATH, this.interfaceName, !managesHostDns);
+    /** The state of the host at the last {@link #reconcile}; null if DNS is disabled on this host. */
+    private HostNamePublisher.@Nullable Host host;
+
+    /** @param identity has no interface if the application manages the tunnel and DNS itself */
+    public DnsConfigurator(IdentityStore.Identity identity, List<String> preferredManagers) {
+        interfaceName = String.valueOf(identity.interfaceName());
+        managesHostDns = identity.interfaceName() != null && !HostsFile.isShared();
+        underlayHosts = Stream.of(
+                        identity.managers().stream(),
+                        preferredManagers.stream(),
+                        Stream.ofNullable(identity.advertise()))
+                .flatMap(Function.identity())
+                .toList();
+        names = new HostNamePublisher(new HostsFile(HostsFile.DEFAULT_PATH, interfaceName, !managesHostDns));
+    }
+
+    /**
+     * Removes overlay names that an earlier agent left in the hosts file. A manager needs this for its underlay
+     * addresses, which it resolves before its agent starts.
+     *
+     * @param endpoints each {@code HOST} or {@code HOST:PORT}
+     */
+    public static void withdrawNames(String interfaceName, List<String> endpoints) {
+        new HostsFile(HostsFile.DEFAULT_PATH, interfaceName, HostsFile.isShared())
+                .remove(endpoints.stream().map(HostNamePublisher::normalize).toList());
     }
 
     /**
@@ -61,23 +86,34 @@ public final class DnsConfigurator {
      * @param enabled whether DNS is enabled on this host; a hub serves its spokes regardless
      */
     public void reconcile(Netmap netmap, Netmap.Member self, boolean enabled) throws IOException {
-        this.enabled = enabled;
-        hostsFile.update(enabled ? netmap : null);
+        String resolvConf = SystemDnsService.readResolvConf();
+        String hostname =
+                managesHostDns ? String.join("", Files.readAllLines(HOSTNAME)).toLowerCase(Locale.ROOT) : "";
+        HostResolverConfig hostResolver = HostResolverConfig.parse(resolvConf, hostname);
+        boolean ipv6 = !LocalNetworkMonitor.isIpv6Disabled(interfaceName);
+        List<Address> addresses =
+                self.addresses().stream().filter(own -> ipv6 || own.isV4()).toList();
+        host = enabled && managesHostDns
+                ? new HostNamePublisher.Host(hostname, underlayHosts, hostResolver, addresses)
+                : null;
+        updateNames(netmap);
         NetworkInterface link = NetworkInterface.getByName(interfaceName);
         if (link == null || self.addresses().isEmpty()) {
             return;
         }
         Address address = self.addresses().get(0);
-        serveDevices(netmap, self);
-        String resolvConf = managesHostDns ? SystemDnsService.readResolvConf() : "";
-        SystemDnsService resolver = SystemDnsService.detect(resolvConf);
+        serveDevices(netmap, self, hostResolver, addresses);
+        SystemDnsService resolver = managesHostDns ? SystemDnsService.detect(resolvConf) : SystemDnsService.NONE;
         List<Endpoint> upstreams =
-                new ArrayList<>(resolver == SystemDnsService.RESOLVCONF ? servers(resolvConf) : List.of());
-        boolean listed = upstreams.remove(new Endpoint(address, DNS_PORT));
-        config = new DnsServer.DnsConfig(netmap, upstreams);
-        List<String> domains = Stream.concat(
-                        DnsServer.localDomains(netmap).stream(),
+                resolver == SystemDnsService.RESOLVCONF ? hostResolver.serversOtherThan(address) : List.of();
+        boolean listed = hostResolver.servers().contains(new Endpoint(address, DNS_PORT));
+        config = new DnsServer.DnsConfig(netmap, upstreams, addresses, names);
+        List<String> domains = Stream.of(
+                        Stream.of(
+                                DnsServer.SEARCH_PREFIX + netmap.dnsOrDefault().domain()),
+                        DnsServer.localDomains(netmap).stream().filter(domain -> !names.isTaken(domain)),
                         netmap.dnsOrDefault().upstreams().stream().map(DnsSettings.Upstream::domain))
+                .flatMap(Function.identity())
                 .distinct()
                 .toList();
         ResolverRegistration desired =
@@ -90,10 +126,14 @@ public final class DnsConfigurator {
 
     /** Updates only the DNS names of the nodes. No other DNS setting may have changed since {@link #reconcile}. */
     public void updateNames(Netmap netmap) {
-        hostsFile.update(enabled ? netmap : null);
+        if (host == null) {
+            names.clear();
+        } else {
+            names.publish(netmap, host);
+        }
         DnsServer.DnsConfig previous = config;
         if (previous != null) {
-            config = new DnsServer.DnsConfig(netmap, previous.upstreams());
+            config = new DnsServer.DnsConfig(netmap, previous.upstreams(), previous.addresses(), names);
         }
     }
 
@@ -101,7 +141,9 @@ public final class DnsConfigurator {
      * Runs a DNS server for the agentless WireGuard clients (devices) that connect through this node.
      * Names outside the cluster are forwarded to the host's DNS servers.
      */
-    private void serveDevices(Netmap netmap, Netmap.Member self) throws IOException {
+    private void serveDevices(
+            Netmap netmap, Netmap.Member self, HostResolverConfig hostResolver, List<Address> addresses)
+            throws IOException {
         GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
         Address address = gateways == null ? null : gateways.addresses().get(0);
         if (!Objects.equals(address, deviceAddress)) {
@@ -111,11 +153,7 @@ public final class DnsConfigurator {
         if (address == null) {
             return;
         }
-        deviceConfig = new DnsServer.DnsConfig(
-                netmap,
-                servers(SystemDnsService.readResolvConf()).stream()
-                        .filter(server -> !server.address().equals(address))
-                        .toList());
+        deviceConfig = new DnsServer.DnsConfig(netmap, hostResolver.serversOtherThan(address), addresses, names);
         if (deviceServer == null && NetworkInterface.getByInetAddress(address.toInetAddress()) != null) {
             try {
                 deviceServer =
@@ -132,19 +170,6 @@ public final class DnsConfigurator {
     private void stopDeviceServer() {
         Optional.ofNullable(deviceServer).ifPresent(DnsServer::close);
         deviceServer = null;
-    }
-
-    private static List<Endpoint> servers(String resolvConf) {
-        try {
-            return NAMESERVER_LINE
-                    .matcher(resolvConf)
-                    .results()
-                    .map(line -> new Endpoint(Address.parse(line.group(1)), DNS_PORT))
-                    .toList();
-        } catch (IllegalArgumentException e) {
-            // Without upstreams, other queries are refused and the C library falls back to its next server.
-            return List.of();
-        }
     }
 
     private void register(ResolverRegistration desired, Address address) {
@@ -191,7 +216,7 @@ public final class DnsConfigurator {
 
     /** Removes this node's DNS configuration from the host. This includes leftovers from another process. */
     public void clear() {
-        hostsFile.update(null);
+        names.clear();
         unregister(SystemDnsService.detect(managesHostDns ? SystemDnsService.readResolvConf() : ""));
         registration = null;
         release();
@@ -199,6 +224,7 @@ public final class DnsConfigurator {
 
     /** Stops the DNS servers and leaves the hosts file unchanged. */
     public void release() {
+        names.close();
         servers.values().forEach(DnsServer::close);
         servers.clear();
         stopDeviceServer();

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.CNAMERecord;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
@@ -82,7 +83,16 @@ final class DnsResolver {
         int maxUdpBytes = edns == null
                 ? MAX_NON_EDNS_BYTES
                 : Math.max(MAX_NON_EDNS_BYTES, Math.min(edns.getPayloadSize(), DnsServer.MAX_BYTES));
-        return resolve(query, localZone, requester, config.upstreams()).thenApply(response -> {
+        CompletableFuture<Message> resolved =
+                requester == null && localZone.isShortName(query.getQuestion().getName())
+                        ? resolveShortName(query, localZone, config)
+                        : resolve(query, localZone, requester, config);
+        return resolved.thenApply(response -> {
+            // A hub or gateway also carries its clients' traffic, so both must have the address family.
+            removeUnusable(response, config.netmap(), config.addresses());
+            if (requester != null) {
+                removeUnusable(response, config.netmap(), requester.addresses());
+            }
             response.getHeader().setID(query.getHeader().getID());
             return response.toWire(tcp ? Message.MAXLENGTH : maxUdpBytes);
         });
@@ -99,14 +109,44 @@ final class DnsResolver {
         }
     }
 
+    private static void removeUnusable(Message response, Netmap netmap, List<Address> client) {
+        for (Record record : List.copyOf(response.getSection(Section.ANSWER))) {
+            if ((record.getType() == Type.A || record.getType() == Type.AAAA)
+                    && !OverlayNames.isUsable(netmap, Address.of(record.rdataToWireCanonical()), client)) {
+                response.removeRecord(record, Section.ANSWER);
+            }
+        }
+    }
+
+    /** Answers with an alias for the fully qualified name, or with NXDOMAIN so that the host's search continues. */
+    private CompletableFuture<Message> resolveShortName(Message query, DnsZone localZone, DnsServer.DnsConfig config) {
+        Record question = query.getQuestion();
+        String label = question.getName().canonicalize().getLabelString(0);
+        Name target = localZone.qualify(label);
+        Message notFound = reply(query, Rcode.NXDOMAIN, List.of());
+        return resolve(Message.newQuery(question.withName(target)), localZone, null, config)
+                .thenCompose(response -> {
+                    if (response.getRcode() != Rcode.NOERROR) {
+                        return completedFuture(notFound);
+                    }
+                    List<Record> records = new ArrayList<>(response.getSection(Section.ANSWER));
+                    records.add(0, new CNAMERecord(question.getName(), DClass.IN, 0, target));
+                    return config.hostNames()
+                            .allowsShortName(label)
+                            .thenApply(allowed -> allowed ? reply(query, Rcode.NOERROR, records) : notFound);
+                });
+    }
+
     private CompletableFuture<Message> resolve(
-            Message query, DnsZone localZone, @Nullable Member requester, List<Endpoint> fallbackServers) {
+            Message query, DnsZone localZone, @Nullable Member requester, DnsServer.DnsConfig config) {
         Record question = query.getQuestion();
         Name name = question.getName();
         if (question.getDClass() != DClass.IN || question.getType() == Type.AXFR || question.getType() == Type.IXFR) {
             return completedFuture(reply(query, Rcode.REFUSED, List.of()));
         }
-        List<Record> records = localZone.find(name, question.getType(), requester);
+        boolean taken = requester == null
+                && config.hostNames().isTaken(name.canonicalize().toString(true));
+        List<Record> records = taken ? null : localZone.find(name, question.getType(), requester);
         boolean recursive = requester == null || requester.isDevice();
         List<Endpoint> upstream = recursive ? localZone.upstream(name) : List.of();
         if (records != null) {
@@ -115,8 +155,8 @@ final class DnsResolver {
         // Do not forward a single label: the host's resolver would find it in the hosts file, even for a node hidden
         // from the client.
         boolean singleLabel = requester != null && requester.isDevice() && name.labels() == 2;
-        if (!localZone.owns(name) && !singleLabel) {
-            List<Endpoint> servers = upstream.isEmpty() && recursive ? fallbackServers : upstream;
+        if (taken || (!localZone.owns(name) && !singleLabel)) {
+            List<Endpoint> servers = upstream.isEmpty() && recursive ? config.upstreams() : upstream;
             return servers.isEmpty()
                     ? completedFuture(reply(query, Rcode.REFUSED, List.of()))
                     : forward(query, servers, UPSTREAM_TIMEOUT);

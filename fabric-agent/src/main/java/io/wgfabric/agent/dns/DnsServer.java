@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
@@ -46,8 +47,26 @@ public final class DnsServer implements AutoCloseable {
     private static final int BURST_PER_CLIENT = 2_000;
     private static final int QUERIES_PER_SECOND_PER_CLIENT = 200;
 
-    /** The data for answering DNS queries. Node names come from the netmap; other names go to upstream servers. */
-    public record DnsConfig(Netmap netmap, List<Endpoint> upstreams) {}
+    /**
+     * The prefix that turns the cluster domain into the host's search domain. That domain has an alias for each short
+     * name that the host has no other use for, so its position in the search list does not matter.
+     */
+    static final String SEARCH_PREFIX = "wgf-search.";
+
+    /** The host's own use of names, which takes precedence over overlay names in queries from the host. */
+    interface HostNames {
+        /** Returns whether the host resolves a fully qualified name without the overlay. */
+        boolean isTaken(String name);
+
+        CompletableFuture<Boolean> allowsShortName(String name);
+    }
+
+    /**
+     * The data for answering DNS queries. Node names come from the netmap; other names go to upstream servers.
+     *
+     * @param addresses the overlay addresses that this host can use
+     */
+    record DnsConfig(Netmap netmap, List<Endpoint> upstreams, List<Address> addresses, HostNames hostNames) {}
 
     private final Address bindAddress;
     private final Supplier<DnsConfig> config;
@@ -60,7 +79,7 @@ public final class DnsServer implements AutoCloseable {
     private @Nullable DnsResolver resolver;
 
     /** Starts a DNS server on the given endpoint, over UDP and TCP. */
-    public DnsServer(Endpoint endpoint, Supplier<DnsConfig> config) throws IOException {
+    DnsServer(Endpoint endpoint, Supplier<DnsConfig> config) throws IOException {
         bindAddress = endpoint.address();
         this.config = config;
         try {

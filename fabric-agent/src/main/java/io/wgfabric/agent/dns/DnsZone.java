@@ -26,6 +26,7 @@ import org.xbill.DNS.ReverseMap;
 final class DnsZone {
     private final Netmap netmap;
     private final Name domain;
+    private final Name searchDomain;
     private final Map<Name, List<Record>> records = new HashMap<>();
 
     /** The node for each DNS name, including reverse lookup names. */
@@ -38,18 +39,21 @@ final class DnsZone {
         this.netmap = netmap;
         DnsSettings dns = netmap.dnsOrDefault();
         domain = absolute(dns.domain());
+        searchDomain = absolute(DnsServer.SEARCH_PREFIX + dns.domain());
         apexes = DnsServer.localDomains(netmap).stream().map(DnsZone::absolute).toList();
 
         for (Member member : netmap.members()) {
             Name name = qualify(member.name().text());
-            nodes.put(name, member);
-            for (Address address : member.addresses()) {
-                add(name, address);
-                add(new PTRRecord(reverse(address), DClass.IN, 0, name));
-                nodes.put(reverse(address), member);
+            member.addresses().forEach(address -> nodes.put(reverse(address), member));
+            if (OverlayNames.isPublished(member)) {
+                nodes.put(name, member);
+                for (Address address : OverlayNames.addresses(netmap, member)) {
+                    add(name, address);
+                    add(new PTRRecord(reverse(address), DClass.IN, 0, name));
+                }
             }
         }
-        for (DnsRecord record : dns.records()) {
+        for (DnsRecord record : OverlayNames.records(netmap)) {
             Address address = record.address();
             if (address == null) {
                 add(new CNAMERecord(qualify(record.name().text()), DClass.IN, 0, qualify(record.target())));
@@ -67,7 +71,7 @@ final class DnsZone {
         return Name.fromConstantString(name + ".");
     }
 
-    private Name qualify(String label) {
+    Name qualify(String label) {
         return Name.fromConstantString(label + "." + domain);
     }
 
@@ -82,6 +86,11 @@ final class DnsZone {
 
     private void add(Record record) {
         records.computeIfAbsent(record.getName(), name -> new ArrayList<>()).add(record);
+    }
+
+    /** Returns whether a name is a short name that the host's resolver has expanded with the search domain. */
+    boolean isShortName(Name name) {
+        return name.subdomain(searchDomain) && name.labels() == searchDomain.labels() + 1;
     }
 
     /** Returns whether a name is in the cluster domain or in the reverse zone of an overlay address pool. */

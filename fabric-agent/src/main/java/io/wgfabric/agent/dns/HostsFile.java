@@ -1,10 +1,9 @@
 package io.wgfabric.agent.dns;
 
+import io.wgfabric.agent.system.PrivilegedHelper;
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
-import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.Netmap.Member;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -14,18 +13,25 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
-import java.util.IdentityHashMap;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Maintains a block of node names in {@code /etc/hosts}. The names then resolve even when no manager or agent is
- * running; see hosts(5). The block is appended, so the host's own entries take precedence, and the rest of the file is
- * preserved. Level-triggered; not thread-safe.
+ * running; see hosts(5). The rest of the file is preserved. Level-triggered; not thread-safe.
  */
 final class HostsFile {
     private static final Logger LOGGER = System.getLogger(HostsFile.class.getName());
@@ -33,6 +39,7 @@ final class HostsFile {
 
     private static final Path NAMESPACES = Path.of("/run/netns");
     private static final String INODE = "unix:ino";
+    private static final Pattern WHITESPACE = Pattern.compile("\\s+");
 
     /** The maximum size, in bytes, of a hosts file that the agent will modify. 100,000 nodes need about 10 MB. */
     private static final long MAX_BYTES = 64 << 20;
@@ -41,14 +48,27 @@ final class HostsFile {
     private final String beginMarker;
     private final String endMarker;
     private final boolean shared;
-    private @Nullable Netmap lastNetmap;
-    private final IdentityHashMap<Member, String> lineCache = new IdentityHashMap<>();
-    private boolean initialized;
-    private String block = "";
-    private @Nullable FileStamp lastStamp;
+    private String domain = DnsSettings.DEFAULT.domain();
+    private List<Entry> entries = List.of();
+    private Map<Entry, String> lineCache = Map.of();
+    private Set<String> hostNames = Set.of();
+    private @Nullable FileStamp readStamp;
+    private @Nullable FileStamp writtenStamp;
     private String lastError = "";
 
-    private record FileStamp(FileTime modified, long size) {}
+    /** Space-separated names and their addresses. Each address gets one line. */
+    record Entry(List<Address> addresses, String names) {
+        private String lines() {
+            return addresses.stream()
+                    .map(address -> address + " " + names + "\n")
+                    .collect(Collectors.joining());
+        }
+    }
+
+    private record FileStamp(@Nullable Object inode, FileTime modified, long size) {}
+
+    /** The text of the file, and its parts before, between and after the markers. */
+    private record Contents(String text, String prefix, String block, String suffix) {}
 
     /** @param shared whether the file is shared with another network namespace, and so must not be changed */
     HostsFile(Path file, String interfaceName, boolean shared) {
@@ -79,113 +99,143 @@ final class HostsFile {
         }
     }
 
-    /** Updates the node names in the hosts file from the netmap. A null netmap removes the names. */
-    @SuppressWarnings("ReferenceEquality")
-    void update(@Nullable Netmap netmap) {
-        if (shared) {
-            return;
-        }
-        if (netmap != lastNetmap || !initialized) {
-            initialized = true;
-            String previousBlock = block;
-            if (netmap == null
-                    || lastNetmap == null
-                    || !netmap.dnsOrDefault().equals(lastNetmap.dnsOrDefault())
-                    || lineCache.size() > 2 * netmap.members().size()) {
-                lineCache.clear();
-            }
-            block = netmap == null ? "" : beginMarker + lines(netmap, lineCache) + endMarker;
-            lastNetmap = netmap;
-            // Most netmap changes affect only keys and leave the block unchanged.
-            lastStamp = block.equals(previousBlock) && !block.isEmpty() ? lastStamp : null;
-        }
+    /** Sets the cluster domain, which identifies the lines of a block that has no end marker. */
+    void setDomain(String clusterDomain) {
+        domain = clusterDomain;
+    }
+
+    /** Returns the names that the file defines outside the block, in lower case. */
+    Set<String> hostNames() {
         try {
-            if (!Objects.equals(lastStamp, stamp())) {
-                write();
-                lastStamp = stamp();
+            FileStamp stamp = stamp();
+            if (!stamp.equals(readStamp)) {
+                Contents contents = read();
+                hostNames = names(contents.prefix() + contents.suffix());
+                readStamp = stamp;
+            }
+        } catch (IOException e) {
+            warn(e);
+        }
+        return hostNames;
+    }
+
+    /** Returns the names in the block. */
+    Set<String> publishedNames() {
+        try {
+            return names(read().block());
+        } catch (IOException e) {
+            warn(e);
+            return Set.of();
+        }
+    }
+
+    /** Returns the names in hosts lines. It skips those of ad-blocking lists, which can be very long. */
+    private static Set<String> names(String lines) {
+        return lines.lines()
+                .flatMap(line -> WHITESPACE
+                        .splitAsStream(line.split("#", 2)[0].strip())
+                        .skip(1)
+                        .filter(name -> !line.startsWith("0.0.0.0") || !name.contains(".")))
+                .map(name -> name.toLowerCase(Locale.ROOT))
+                .collect(Collectors.toSet());
+    }
+
+    /** Replaces the entries of the block. Without entries, the block is removed. */
+    void update(List<Entry> desired) {
+        // Most netmap changes affect only keys and leave the entries unchanged.
+        writtenStamp = desired.equals(entries) ? writtenStamp : null;
+        entries = desired;
+        try {
+            FileStamp stamp = stamp();
+            if (!stamp.equals(writtenStamp)) {
+                write(read(), render());
+                // After a write, the next call reads the file again and so notices a concurrent change.
+                writtenStamp = stamp;
             }
             lastError = "";
         } catch (IOException e) {
-            String message = "Cannot write node names to " + file + ": " + e.getMessage();
-            if (!message.equals(lastError)) {
-                LOGGER.log(Level.WARNING, message);
-            }
-            lastError = message;
+            warn(e);
         }
     }
 
-    private FileStamp stamp() throws IOException {
-        return new FileStamp(Files.getLastModifiedTime(file), Files.size(file));
+    /** Removes the lines of the block that define one of the given names. */
+    void remove(Collection<String> names) {
+        try {
+            Contents contents = read();
+            write(contents, filter(contents.block(), line -> Collections.disjoint(names(line), names)));
+        } catch (IOException e) {
+            warn(e);
+        }
     }
 
-    /** Writes the node names into the hosts file. Edits in place, because a container cannot replace the file. */
-    private void write() throws IOException {
+    private String render() {
+        Map<Entry, String> lines = new LinkedHashMap<>();
+        entries.forEach(entry -> lines.put(entry, Objects.requireNonNullElseGet(lineCache.get(entry), entry::lines)));
+        lineCache = lines;
+        return String.join("", lines.values());
+    }
+
+    private void warn(IOException e) {
+        String message = "Cannot write node names to " + file + ": " + e.getMessage();
+        if (!shared && !message.equals(lastError)) {
+            LOGGER.log(Level.WARNING, message);
+        }
+        lastError = message;
+    }
+
+    private FileStamp stamp() throws IOException {
+        BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+        return new FileStamp(attributes.fileKey(), attributes.lastModifiedTime(), attributes.size());
+    }
+
+    private Contents read() throws IOException {
         if (Files.size(file) > MAX_BYTES) {
             throw new IOException("hosts file is larger than " + (MAX_BYTES >> 20) + " MiB");
         }
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);
-        int blockStart = text.indexOf(beginMarker);
-        int blockEnd = blockStart < 0 ? -1 : text.indexOf(endMarker, blockStart);
-        String suffix = "";
-        if (blockEnd >= 0) {
-            suffix = text.substring(blockEnd + endMarker.length());
-        } else if (blockStart >= 0) {
-            suffix = withoutNodeNames(text.substring(blockStart + beginMarker.length()));
+        int start = text.indexOf(beginMarker);
+        if (start < 0) {
+            return new Contents(text, text, "", "");
         }
-        String prefix = blockStart < 0 ? text : text.substring(0, blockStart);
-        String tail = (prefix.isEmpty() || prefix.endsWith("\n") || block.isEmpty() ? "" : "\n") + block + suffix;
-        if (text.equals(prefix + tail)) {
+        String prefix = text.substring(0, start);
+        String tail = text.substring(start + beginMarker.length());
+        int end = tail.indexOf(endMarker);
+        if (end >= 0) {
+            return new Contents(text, prefix, tail.substring(0, end), tail.substring(end + endMarker.length()));
+        }
+        // The end marker was lost in an interrupted write or an edit. Keep the host's own lines.
+        Predicate<String> inBlock = line -> (line + " ").contains("." + domain + " ");
+        return new Contents(text, prefix, filter(tail, inBlock), filter(tail, inBlock.negate()));
+    }
+
+    private static String filter(String lines, Predicate<String> predicate) {
+        return lines.lines().filter(predicate).map(line -> line + "\n").collect(Collectors.joining());
+    }
+
+    /** Replaces the block. Edits in place, because a container cannot replace the file. */
+    private void write(Contents contents, String lines) throws IOException {
+        String prefix = contents.prefix();
+        String separator = prefix.isEmpty() || prefix.endsWith("\n") ? "" : "\n";
+        String text = prefix + (lines.isEmpty() ? "" : separator + beginMarker + lines + endMarker) + contents.suffix();
+        if (shared || text.equals(contents.text())) {
+            return;
+        }
+        byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
+        if (PrivilegedHelper.isConfigured()) {
+            byte[] previous = contents.text().getBytes(StandardCharsets.ISO_8859_1);
+            PrivilegedHelper.request(
+                    "write-hosts " + Bytes.sha256(previous).hex() + " "
+                            + Bytes.sha256(bytes).hex(),
+                    bytes);
             return;
         }
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            ByteBuffer bytes = ByteBuffer.wrap(tail.getBytes(StandardCharsets.ISO_8859_1));
+            ByteBuffer tail = ByteBuffer.wrap(bytes).position(prefix.length());
             channel.position(prefix.length());
-            while (bytes.hasRemaining()) {
-                int unused = channel.write(bytes);
+            while (tail.hasRemaining()) {
+                int unused = channel.write(tail);
             }
             channel.truncate(channel.position());
         }
-    }
-
-    /**
-     * Removes the node name entries from hosts file text. This recovers the host's own lines from a block whose end
-     * marker was lost in an interrupted write or an edit.
-     */
-    private String withoutNodeNames(String text) {
-        String domain = (lastNetmap == null ? DnsSettings.DEFAULT : lastNetmap.dnsOrDefault()).domain();
-        return text.lines()
-                .filter(line -> !line.contains("." + domain + " "))
-                .map(line -> line + "\n")
-                .collect(Collectors.joining());
-    }
-
-    /** Returns one hosts line per address. The fully qualified name comes first, because reverse lookups return it. */
-    static String lines(Netmap netmap) {
-        return lines(netmap, new IdentityHashMap<>());
-    }
-
-    private static String lines(Netmap netmap, IdentityHashMap<Member, String> cache) {
-        DnsSettings dns = netmap.dnsOrDefault();
-        StringBuilder lines = new StringBuilder(128 * netmap.members().size());
-        for (Member member : netmap.members()) {
-            lines.append(cache.computeIfAbsent(
-                    member, node -> lines(node.addresses(), node.name().text(), dns)));
-        }
-        for (DnsRecord record : dns.records()) {
-            Address value = record.address();
-            List<Address> addresses = value != null
-                    ? List.of(value)
-                    : netmap.members().stream()
-                            .filter(member -> member.name().text().equals(record.target()))
-                            .flatMap(member -> member.addresses().stream())
-                            .toList();
-            lines.append(lines(addresses, record.name().text(), dns));
-        }
-        return lines.toString();
-    }
-
-    private static String lines(List<Address> addresses, String name, DnsSettings dns) {
-        String names = " " + name + "." + dns.domain() + " " + name + "\n";
-        return addresses.stream().map(address -> address + names).collect(Collectors.joining());
     }
 }

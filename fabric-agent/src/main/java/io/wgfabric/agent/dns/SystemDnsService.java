@@ -1,6 +1,7 @@
 package io.wgfabric.agent.dns;
 
 import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.system.PrivilegedHelper;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.api.net.Endpoint;
 import java.io.IOException;
@@ -83,9 +84,9 @@ enum SystemDnsService {
     /** Removes the agent's DNS server from the host's resolver. Does nothing if it is not registered. */
     public void unregister(String interfaceName) {
         switch (this) {
-            case RESOLVED -> RUNNER.run("resolvectl", "revert", interfaceName);
+            case RESOLVED -> tryRun("", "resolvectl revert " + interfaceName);
             case NETWORK_MANAGER -> configureDnsmasq(interfaceName, "");
-            case RESOLVCONF -> RUNNER.run("resolvconf", "-d", resolvconfEntry(interfaceName));
+            case RESOLVCONF -> tryRun("", "resolvconf -d " + resolvconfEntry(interfaceName));
             case NONE -> {}
         }
     }
@@ -101,20 +102,28 @@ enum SystemDnsService {
     private static void configureDnsmasq(String interfaceName, String config) {
         Path file = Path.of("/etc/NetworkManager/dnsmasq.d", "wgfabric-" + interfaceName + ".conf");
         try {
-            if (!config.isEmpty()) {
-                Files.writeString(file, config);
-            } else if (!Files.deleteIfExists(file)) {
+            if (config.isEmpty() && !Files.exists(file)) {
                 return;
             }
+            if (PrivilegedHelper.isConfigured()) {
+                PrivilegedHelper.request("write-dnsmasq " + interfaceName, config.getBytes(StandardCharsets.US_ASCII));
+            } else if (config.isEmpty()) {
+                Files.delete(file);
+            } else {
+                Files.writeString(file, config);
+            }
         } catch (IOException e) {
-            throw new NetworkConfigException("cannot write " + e.getMessage(), e);
+            throw new NetworkConfigException("cannot write " + file + ": " + e.getMessage(), e);
         }
         run("", "nmcli general reload dns-full");
     }
 
+    private static ProcessRunner.Result tryRun(String input, String command) {
+        return PrivilegedHelper.run(RUNNER, List.of(command.split(" ", -1)), input.getBytes(StandardCharsets.US_ASCII));
+    }
+
     private static void run(String input, String command) {
-        ProcessRunner.Result result =
-                RUNNER.run(List.of(command.split(" ", -1)), input.getBytes(StandardCharsets.US_ASCII));
+        ProcessRunner.Result result = tryRun(input, command);
         if (!result.isSuccess()) {
             throw new NetworkConfigException("'" + command + "' failed: " + result.errorMessage());
         }

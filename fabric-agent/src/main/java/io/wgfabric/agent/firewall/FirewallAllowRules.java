@@ -1,6 +1,7 @@
 package io.wgfabric.agent.firewall;
 
 import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.system.PrivilegedHelper;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.api.net.Prefix;
 import java.lang.System.Logger;
@@ -120,7 +121,8 @@ public final class FirewallAllowRules {
         for (String name : rules.isEmpty() ? Set.<String>of() : interfaces) {
             if (rules.contains("iifname \"" + name + '"') != desired) {
                 String change = (desired ? "--add-interface=" : "--remove-interface=") + name;
-                ProcessRunner.Result result = runner.run(FIREWALL_CMD, TRUSTED_ZONE, change);
+                ProcessRunner.Result result =
+                        PrivilegedHelper.run(runner, List.of(FIREWALL_CMD, TRUSTED_ZONE, change), new byte[0]);
                 if (!result.isSuccess() && loggedWarnings.add(change)) {
                     String message = "''{0} {1} {2}'' failed: {3}";
                     LOGGER.log(Level.WARNING, message, FIREWALL_CMD, TRUSTED_ZONE, change, result.errorMessage());

@@ -76,12 +76,15 @@ public final class LocalNetworkMonitor {
         return interfaceName != null && Files.exists(IPV4_SYSCTL.resolve(interfaceName));
     }
 
+    /** Returns whether the overlay interfaces of this host cannot have IPv6 addresses. */
+    public static boolean isIpv6Disabled(String interfaceName) {
+        return LocalSubnets.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackendFactory.allInterfaces(interfaceName));
+    }
+
     /** Removes IPv6 from the desired WireGuard state if this host has IPv6 disabled. */
     public DesiredWireGuardState restrictToSupported(DesiredWireGuardState desired) {
         boolean needsIpv6 = !desired.addresses().stream().allMatch(Address::isV4);
-        boolean ipv6Disabled = needsIpv6
-                && interfaceName != null
-                && LocalSubnets.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackendFactory.allInterfaces(interfaceName));
+        boolean ipv6Disabled = needsIpv6 && interfaceName != null && isIpv6Disabled(interfaceName);
         if (ipv6Disabled && !warnedAboutIpv6) {
             String message = "IPv6 is disabled on this host (net.ipv6.conf.default.disable_ipv6);"
                     + " using only IPv4 on the overlay";

@@ -2,21 +2,30 @@ package io.wgfabric.agent.underlay;
 
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Discovers the underlay addresses at which this host is reachable. */
 public final class UnderlayAddressFinder {
+    /** The address to which Debian and Ubuntu map a host's own name in {@code /etc/hosts}. */
+    private static final Address OWN_NAME_PLACEHOLDER = Address.parse("127.0.1.1");
+
     private UnderlayAddressFinder() {}
 
     /**
@@ -25,16 +34,52 @@ public final class UnderlayAddressFinder {
      *
      * @param advertise a host name or address, or null
      * @param managers {@code HOST:PORT} of each manager
+     * @param isOverlay matches overlay addresses, which are omitted
      * @throws IOException if the advertised name cannot be resolved
      */
-    public static List<Address> discover(@Nullable String advertise, List<String> managers) throws IOException {
-        Set<Address> addresses = new LinkedHashSet<>();
-        if (advertise != null) {
-            for (InetAddress address : InetAddress.getAllByName(hostOf(advertise))) {
-                addresses.add(Address.of(address));
-            }
-            return addresses.stream().limit(ClusterLimits.MAX_ENDPOINTS).toList();
+    public static List<Address> discover(
+            @Nullable String advertise, List<String> managers, Predicate<Address> isOverlay) throws IOException {
+        Collection<Address> addresses = advertise == null ? localAddresses(managers) : resolve(advertise);
+        return addresses.stream()
+                .filter(isOverlay.negate())
+                .limit(ClusterLimits.MAX_ENDPOINTS)
+                .toList();
+    }
+
+    /** Resolves the host of an endpoint. A placeholder for this host is replaced with the host's global addresses. */
+    public static List<Address> resolve(String endpoint) throws UnknownHostException {
+        String host = hostOf(endpoint);
+        List<Address> resolved = Stream.of(InetAddress.getAllByName(host))
+                .map(address -> Address.of(address.getAddress()))
+                .distinct()
+                .toList();
+        boolean isPlaceholder =
+                resolved.equals(List.of(OWN_NAME_PLACEHOLDER)) && !host.equals(OWN_NAME_PLACEHOLDER.toString());
+        List<Address> own = isPlaceholder ? globalAddresses() : List.of();
+        return own.isEmpty() ? resolved : own;
+    }
+
+    /** Fails if a host that is to be advertised resolves to an address in an overlay pool. */
+    public static void requireOutsidePools(String advertise, List<Prefix> pools) throws IOException {
+        Optional<Address> overlay =
+                findAddress(advertise, address -> pools.stream().anyMatch(pool -> pool.contains(address)));
+        if (overlay.isPresent()) {
+            throw new IOException("cannot advertise " + advertise + ": " + overlay.get() + " is an overlay address;"
+                    + " pass --advertise an address that other nodes can reach without the overlay");
         }
+    }
+
+    /** Returns a matching address of an endpoint's host. Empty if there is none or the host does not resolve. */
+    public static Optional<Address> findAddress(String endpoint, Predicate<Address> predicate) {
+        try {
+            return resolve(endpoint).stream().filter(predicate).findFirst();
+        } catch (UnknownHostException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static Set<Address> localAddresses(List<String> managers) {
+        Set<Address> addresses = new LinkedHashSet<>();
         for (String manager : managers) {
             Address source = sourceAddressFor(manager);
             if (source != null) {
@@ -42,7 +87,7 @@ public final class UnderlayAddressFinder {
             }
         }
         addresses.addAll(globalAddresses());
-        return addresses.stream().limit(ClusterLimits.MAX_ENDPOINTS).toList();
+        return addresses;
     }
 
     /** Returns the source address that the routing table selects for a manager. No packet is sent. */
@@ -57,7 +102,8 @@ public final class UnderlayAddressFinder {
         }
     }
 
-    private static String hostOf(String hostAndPort) {
+    /** Returns the host of {@code HOST}, {@code HOST:PORT} or {@code [ADDRESS]:PORT}. */
+    public static String hostOf(String hostAndPort) {
         int bracket = hostAndPort.indexOf(']');
         if (hostAndPort.startsWith("[") && bracket > 0) {
             return hostAndPort.substring(1, bracket);

@@ -30,6 +30,7 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -50,12 +51,25 @@ import org.xbill.DNS.Type;
 
 /**
  * Tests the DNS server over real sockets on loopback addresses. Node 1 is a hub, node 2 may reach node 3, and no node
- * may reach node 4.
+ * may reach node 4. Node 2 has no IPv6 address, and node 5 has a reserved name.
  */
 final class DnsServerTest {
     private static final DnsSettings DNS = new DnsSettings(
             "fabric.internal",
             List.of(record("www", "n3"), record("both", "n3"), record("both", "192.0.2.1"), record("gone", "n9")));
+
+    /** The host has its own use for the short name n2 and for the full name of node 6. */
+    private static final DnsServer.HostNames HOST_NAMES = new DnsServer.HostNames() {
+        @Override
+        public boolean isTaken(String name) {
+            return name.equals("n6.fabric.internal");
+        }
+
+        @Override
+        public CompletableFuture<Boolean> allowsShortName(String name) {
+            return CompletableFuture.completedFuture(!name.equals("n2"));
+        }
+    };
 
     private final String net = "127.77." + ThreadLocalRandom.current().nextInt(256) + ".";
     private final List<DnsServer> servers = new ArrayList<>();
@@ -77,9 +91,11 @@ final class DnsServerTest {
         List<Member> members = IntStream.of(nodes)
                 .mapToObj(n -> new Member(
                         NodeId.of(n),
-                        new NodeName("n" + n),
+                        new NodeName(n == 5 ? "wpad" : "n" + n),
                         n == 1 ? NodeRole.MGMT : NodeRole.PEER,
-                        List.of(endpoint(n).address(), Address.parse("fd00::" + n)),
+                        n == 2
+                                ? List.of(endpoint(n).address())
+                                : List.of(endpoint(n).address(), Address.parse("fd00::" + n)),
                         keys,
                         underlay,
                         Instant.EPOCH,
@@ -89,7 +105,7 @@ final class DnsServerTest {
         AccessRule rule = new AccessRule(
                 List.of(PolicySelector.parse("node:n2")), List.of(PolicySelector.parse("node:n3")), null);
 
-        List<Prefix> pools = prefixes(net + "0/24");
+        List<Prefix> pools = prefixes(net + "0/24", "fd00::/64");
         List<AccessRule> rules = List.of(rule);
         Netmap netmap = new Netmap(
                 ClusterId.of(1),
@@ -105,7 +121,9 @@ final class DnsServerTest {
                 rules,
                 dns,
                 null);
-        servers.add(new DnsServer(endpoint(1), () -> new DnsServer.DnsConfig(netmap, List.of())));
+        servers.add(new DnsServer(
+                endpoint(1),
+                () -> new DnsServer.DnsConfig(netmap, List.of(), members.get(0).addresses(), HOST_NAMES)));
     }
 
     @AfterEach
@@ -148,6 +166,12 @@ final class DnsServerTest {
         1 | 9.@ PTR                 | NXDOMAIN
         1 | example.org A           | REFUSED
         2 | n3.fabric.internal A    | NOERROR #3
+        2 | n3.fabric.internal AAAA | NOERROR
+        1 | wpad.fabric.internal A  | NXDOMAIN
+        1 | N6.fabric.internal A    | REFUSED
+        1 | n3.wgf-search.fabric.internal A | NOERROR n3.fabric.internal. #3
+        1 | N2.wgf-search.fabric.internal A | NXDOMAIN
+        2 | n4.wgf-search.fabric.internal A | NXDOMAIN
         2 | n4.fabric.internal A    | NXDOMAIN
         2 | 4.@ PTR                 | NXDOMAIN
         4 | www.fabric.internal A   | NXDOMAIN
@@ -155,7 +179,7 @@ final class DnsServerTest {
         1 | a.corp.example A        | SERVFAIL
         """)
     void hubResolvesOnlyNamesVisibleToClient(int from, String question, String expected) throws IOException {
-        start(DNS.withUpstream(new DnsSettings.Upstream("corp.example", List.of(endpoint(9)))), 1, 2, 3, 4);
+        start(DNS.withUpstream(new DnsSettings.Upstream("corp.example", List.of(endpoint(9)))), 1, 2, 3, 4, 5, 6);
         assertEquals(expected, resolve(from, question.replace("@", net.split("\\.", -1)[2] + ".77.127.in-addr.arpa")));
     }
 

@@ -108,11 +108,19 @@ public record Node(
      *
      * @param services the manager's service addresses; null for other nodes
      * @param routing the forwarding configuration; null for {@link NodeRoutingConfig#NONE}
+     * @param ipv6Disabled whether the node's agent has reported that IPv6 is disabled on its host
      */
     public record Connectivity(
             NodeEndpoints endpoints,
             @Nullable ManagerEndpoints services,
-            @Nullable NodeRoutingConfig routing) {}
+            @Nullable NodeRoutingConfig routing,
+            boolean ipv6Disabled) {
+        /** Creates the connectivity of a node that can use all of its overlay addresses. */
+        public Connectivity(
+                NodeEndpoints endpoints, @Nullable ManagerEndpoints services, @Nullable NodeRoutingConfig routing) {
+            this(endpoints, services, routing, false);
+        }
+    }
 
     public enum State {
         ACTIVE,
@@ -194,6 +202,13 @@ public record Node(
         return enrollment.addresses;
     }
 
+    /** Returns the overlay addresses that netmaps and DNS publish: all but an IPv6 address that the host cannot use. */
+    public List<Address> usableAddresses() {
+        return connectivity.ipv6Disabled
+                ? addresses().stream().filter(Address::isV4).toList()
+                : addresses();
+    }
+
     public @Nullable TokenId token() {
         return enrollment.token;
     }
@@ -269,7 +284,12 @@ public record Node(
     }
 
     public Node withEndpoints(NodeEndpoints endpoints, @Nullable ManagerEndpoints services) {
-        Connectivity updated = new Connectivity(endpoints, services, connectivity.routing);
+        Connectivity updated = new Connectivity(endpoints, services, connectivity.routing, connectivity.ipv6Disabled);
+        return new Node(id, name, tags, enrollment, status, keyState, updated, nameOrigin);
+    }
+
+    public Node withIpv6Disabled(boolean disabled) {
+        Connectivity updated = new Connectivity(endpoints(), services(), connectivity.routing, disabled);
         return new Node(id, name, tags, enrollment, status, keyState, updated, nameOrigin);
     }
 
@@ -281,7 +301,7 @@ public record Node(
                 enrollment,
                 status,
                 keyState,
-                new Connectivity(endpoints(), services(), routing),
+                new Connectivity(endpoints(), services(), routing, connectivity.ipv6Disabled),
                 nameOrigin);
     }
 

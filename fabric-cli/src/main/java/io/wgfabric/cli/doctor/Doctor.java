@@ -260,6 +260,7 @@ final class Doctor {
             add(NodeHealthChecks.checkRouting(
                     String.valueOf(identity.interfaceName()),
                     LocalNodeStatus.findRouteLeak(netmap, identity.node()).orElse(null)));
+            findings.addAll(NodeHealthChecks.checkUnderlay(netmap, identity));
             GatewaySettings gateways = netmap.gateways();
             Optional<Netmap.Member> self = netmap.member(identity.node());
             if (gateways != null && self.filter(Netmap.Member::isGateway).isPresent()) {

@@ -5,9 +5,15 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
 import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
 import io.wgfabric.agent.firewall.FirewallConflictDetector;
+import io.wgfabric.agent.underlay.UnderlayAddressFinder;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.storage.IdentityStore;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Diagnostic checks of the local node's certificate, ports, routing and MTU. All methods are pure functions. */
@@ -132,6 +138,31 @@ final class NodeHealthChecks {
         return routingError == null
                 ? ok("way", "traffic to other nodes is routed through " + interfaceName)
                 : failed("way", routingError, remedy);
+    }
+
+    /** Reports the underlay addresses that are overlay addresses, or that this host resolves to one. */
+    static List<DiagnosticResult> checkUnderlay(Netmap netmap, IdentityStore.Identity identity) {
+        Stream<DiagnosticResult> published = netmap.members().stream()
+                .flatMap(member -> member.endpoints().addresses().stream()
+                        .filter(netmap::isOverlayAddress)
+                        .limit(1)
+                        .map(address -> failed(
+                                "underlay",
+                                "node " + member.name() + " publishes the overlay address " + address
+                                        + " as its endpoint",
+                                "upgrade that node, and check its --advertise option")));
+        // A manager's current address is in the netmap.
+        String advertise = identity.role() == NodeRole.PEER ? identity.advertise() : null;
+        Stream<DiagnosticResult> resolved = Stream.concat(
+                        netmap.underlayEndpoints().stream(), Stream.ofNullable(advertise))
+                .map(UnderlayAddressFinder::hostOf)
+                .distinct()
+                .flatMap(host -> UnderlayAddressFinder.findAddress(host, netmap::isOverlayAddress).stream()
+                        .map(address -> failed(
+                                "underlay",
+                                "the advertised host " + host + " resolves to the overlay address " + address,
+                                "correct its entry in /etc/hosts or DNS, or advertise another address")));
+        return Stream.concat(published, resolved).toList();
     }
 
     /**

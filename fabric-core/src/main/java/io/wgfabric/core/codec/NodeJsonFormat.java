@@ -41,7 +41,8 @@ public record NodeJsonFormat(
         @Nullable NodeRoutingConfig routing,
         @Nullable Instant keysSince,
         @Nullable Duration ttl,
-        Node.@Nullable NameOrigin nameOrigin) {
+        Node.@Nullable NameOrigin nameOrigin,
+        @Nullable Boolean ipv6Disabled) {
 
     public static NodeJsonFormat of(Node node) {
         Node.Status status = node.status();
@@ -68,7 +69,8 @@ public record NodeJsonFormat(
                 node.connectivity().routing(),
                 node.keyState().since(),
                 origin.ttl(),
-                node.nameOrigin());
+                node.nameOrigin(),
+                node.connectivity().ipv6Disabled() ? Boolean.TRUE : null);
     }
 
     public Node toNode() {
@@ -79,7 +81,7 @@ public record NodeJsonFormat(
                 new Node.Enrollment(role, addresses, token, joined, ephemeral, grace, ttl),
                 new Node.Status(state, stateSince, stateCause, stateUntil, stateBy),
                 new Node.KeyState(keys, keysSince, rotation),
-                new Node.Connectivity(endpoints, services, routing),
+                new Node.Connectivity(endpoints, services, routing, Boolean.TRUE.equals(ipv6Disabled)),
                 nameOrigin);
     }
 }

@@ -228,6 +228,7 @@ public record Netmap(
     /**
      * A node's entry in the netmap.
      *
+     * @param addresses see {@link Node#usableAddresses()}
      * @param joined the join time, with millisecond precision; the newer node of a pair initiates the handshake
      * @param api the REST API address of a manager
      * @param hub whether the node was explicitly made a hub or not; null for its role's default
@@ -299,7 +300,7 @@ public record Netmap(
                     node.id(),
                     node.name(),
                     node.role(),
-                    node.addresses(),
+                    node.usableAddresses(),
                     node.keys(),
                     node.endpoints(),
                     node.joined().truncatedTo(ChronoUnit.MILLIS),
@@ -512,6 +513,23 @@ public record Netmap(
     /** Returns the {@code HOST:PORT} of every manager's REST API. */
     public List<String> managerApis() {
         return members.stream().map(Member::api).filter(Objects::nonNull).toList();
+    }
+
+    /** Returns the {@code HOST:PORT} of the managers and gateways. These must be reachable without the overlay. */
+    public List<String> underlayEndpoints() {
+        return Stream.concat(managerApis().stream(), Stream.ofNullable(gateways).map(GatewaySettings::endpoint))
+                .toList();
+    }
+
+    /**
+     * Returns whether an address is the overlay address of a member or of the gateways. Other addresses in the pools
+     * do not count, because a node may have moved to a network that overlaps a pool.
+     */
+    public boolean isOverlayAddress(Address address) {
+        return pools.stream().anyMatch(pool -> pool.contains(address))
+                && ((gateways != null && gateways.addresses().contains(address))
+                        || members.stream()
+                                .anyMatch(member -> member.addresses().contains(address)));
     }
 
     /** Returns each manager's overlay address and API port as {@code HOST:PORT}. It may not listen there. */

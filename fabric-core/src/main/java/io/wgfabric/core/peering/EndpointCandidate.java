@@ -90,10 +90,9 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
 
     /** Returns whether an address is a node's overlay address. With hubs, any address in a pool counts. */
     private static boolean isOverlayAddress(Netmap netmap, Address address) {
-        return netmap.pools().stream().anyMatch(pool -> pool.contains(address))
-                && (netmap.isHubAndSpoke()
-                        || netmap.members().stream()
-                                .anyMatch(member -> member.addresses().contains(address)));
+        return netmap.isHubAndSpoke()
+                ? netmap.pools().stream().anyMatch(pool -> pool.contains(address))
+                : netmap.isOverlayAddress(address);
     }
 
     /**

@@ -192,6 +192,7 @@ public final class CommandRegistry {
                     c -> admins("pre-shared keys"),
                     PresharedKeyHandler::set),
             define("set-hub/1", 2, SetHub.class, c -> operators(c.node()), SubnetRoutingHandler::setHub),
+            define("set-ipv6/1", 11, InternalCommand.SetIpv6.class, c -> self(c.node()), NodeCommandHandler::setIpv6),
             define("offer-routes/1", 2, OfferRoutes.class, c -> self(c.node()), SubnetRoutingHandler::advertise),
             define("approve-routes/1", 2, ApproveRoutes.class, c -> operators(c.node()), SubnetRoutingHandler::approve),
             define(

@@ -117,6 +117,7 @@ public final class FabricStateMachine {
         return command instanceof InternalCommand.UpdateNode
                 || command instanceof InternalCommand.PublishKey
                 || command instanceof InternalCommand.OfferRoutes
+                || command instanceof InternalCommand.SetIpv6
                 || command instanceof InternalCommand.AdvanceRotation
                 || command instanceof InternalCommand.RecordRefusal
                 || (command instanceof Command.RotateNodeKey && byNode)

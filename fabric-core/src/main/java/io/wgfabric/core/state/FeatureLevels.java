@@ -17,7 +17,7 @@ package io.wgfabric.core.state;
  *   <li>8: tenants; hubs with an unresponsive agent are bypassed.
  *   <li>9: user sign-in with OpenID Connect.
  *   <li>10: revised wording of rejection messages, audit details and status causes.
- *   <li>11: users are recorded with their issuer and subject;
+ *   <li>11: users are recorded with their issuer and subject; nodes report that IPv6 is disabled;
  *       tokens for a name; stricter checks of names and rights.
  * </ul>
  *

@@ -302,6 +302,13 @@ public sealed interface InternalCommand extends Command.Internal {
     record SetPresharedKeys(
             int generation, int sealing, @Nullable Bytes secret) implements InternalCommand {}
 
+    /** Records whether IPv6 is enabled on a node's host. The node keeps its IPv6 address either way. */
+    record SetIpv6(NodeId node, boolean enabled) implements InternalCommand {
+        public SetIpv6 {
+            Objects.requireNonNull(node);
+        }
+    }
+
     /** Sets the subnet routes that a node advertises. A route carries no traffic until it is approved. */
     record OfferRoutes(NodeId node, List<Prefix> networks) implements InternalCommand {
         public OfferRoutes {

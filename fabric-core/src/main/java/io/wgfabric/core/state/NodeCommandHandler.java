@@ -47,6 +47,20 @@ final class NodeCommandHandler {
         return accepted(node.id(), "endpoints %s", command.endpoints().addresses());
     }
 
+    static CommandHandlerResult setIpv6(StateTransaction tx, InternalCommand.SetIpv6 command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        Node updated = node.withIpv6Disabled(!command.enabled());
+        if (updated.usableAddresses().isEmpty()) {
+            return rejected(
+                    node.id(), Reason.INVALID, "node %s has no IPv4 address; enable IPv6 on its host", node.name());
+        }
+        tx.updateNode(updated);
+        return accepted(node.id(), "usable addresses %s", updated.usableAddresses());
+    }
+
     static CommandHandlerResult remove(StateTransaction tx, RemoveNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {

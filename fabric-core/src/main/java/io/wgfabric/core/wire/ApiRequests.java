@@ -82,6 +82,9 @@ public final class ApiRequests {
     /** The body of {@code POST /v1/nodes/ID/quarantine}. Without a duration, it lasts until the node is released. */
     public record QuarantineRequest(String reason, @Nullable Long seconds) {}
 
+    /** The body of {@code PUT /v1/nodes/ID/ipv6}. */
+    public record SetIpv6Request(boolean enabled) {}
+
     /** The body of {@code PUT /v1/nodes/ID/hub}. */
     public record SetHubRequest(boolean hub) {}
 

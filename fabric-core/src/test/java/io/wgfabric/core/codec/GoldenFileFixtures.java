@@ -244,6 +244,7 @@ public final class GoldenFileFixtures {
         commands.put("set-mesh-policy-1-nulls", new Command.SetMeshPolicy(MeshSettings.DEFAULT));
         commands.put("set-preshared-keys-1", new InternalCommand.SetPresharedKeys(2, 1, bytes(61, 0x6c)));
         commands.put("set-preshared-keys-1-nulls", new InternalCommand.SetPresharedKeys(2, 0, null));
+        commands.put("set-ipv6-1", new InternalCommand.SetIpv6(NODE, false));
         commands.put("set-hub-1", new Command.SetHub(NODE, true));
         commands.put(
                 "offer-routes-1",

@@ -38,7 +38,7 @@ final class DnsResource {
         List<DnsNameInfo> names = new ArrayList<>();
         view.nodes().stream()
                 .filter(Node::isActive)
-                .forEach(node -> node.addresses().stream()
+                .forEach(node -> node.usableAddresses().stream()
                         .map(address -> new DnsRecord(node.name(), address.toString()))
                         .forEach(record -> names.add(row(record, true))));
         dns.records().forEach(record -> names.add(row(record, false)));

@@ -26,6 +26,7 @@ import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.ApiProblemType;
+import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.ApiRequests.PublishKeyRequest;
 import io.wgfabric.core.wire.ApiRequests.QuarantineRequest;
 import io.wgfabric.core.wire.ApiRequests.RenameNodeRequest;
@@ -200,6 +201,14 @@ final class NodeResource {
                 exchange,
                 node -> node.endpoints().equals(body.endpoints()) && Objects.equals(node.services(), body.services()),
                 node -> new InternalCommand.UpdateNode(node, body.endpoints(), body.services()));
+    }
+
+    void setIpv6(RestExchange exchange) {
+        boolean enabled = exchange.parseBody(ApiRequests.SetIpv6Request.class).enabled();
+        update(
+                exchange,
+                node -> node.connectivity().ipv6Disabled() != enabled,
+                node -> new InternalCommand.SetIpv6(node, enabled));
     }
 
     void rotate(RestExchange exchange) {

@@ -211,6 +211,10 @@ final class RestRouteTable {
                                 + " between nodes that have no direct tunnel.")
                         .accepts(ApiRequests.SetHubRequest.class)
                         .returns(NodeInfo.class),
+                route(PUT, "/v1/nodes/{id}/ipv6", nodes::setIpv6, ITSELF)
+                        .withSummary("Reports whether a node can use its IPv6 address. If not, DNS omits it.")
+                        .accepts(ApiRequests.SetIpv6Request.class)
+                        .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/offered-routes", nodes::advertiseRoutes, ITSELF)
                         .withSummary("Sets the subnet routes that a node advertises.")
                         .accepts(ApiRequests.SetRoutesRequest.class)

@@ -1,10 +1,15 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.system.LogMessageThrottle;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -46,6 +51,22 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
                 ? this
                 : new AdvertisedAddresses(
                         new NodeEndpoints(resolved, endpoints.mainPort(), endpoints.sparePort()), services);
+    }
+
+    /** Returns a copy whose WireGuard endpoints include no overlay address. If none remains, the node keeps its own. */
+    AdvertisedAddresses withoutOverlayAddresses(FabricStateView view, Node node) {
+        List<Prefix> pools = view.cluster().map(Cluster::pools).orElse(List.of());
+        // Build the netmap only in the rare case that an address is in a pool.
+        List<Address> underlay = endpoints.addresses().stream()
+                .filter(address -> pools.stream().noneMatch(pool -> pool.contains(address))
+                        || !Netmap.of(view).orElseThrow().isOverlayAddress(address))
+                .toList();
+        return new AdvertisedAddresses(
+                new NodeEndpoints(
+                        underlay.isEmpty() ? node.endpoints().addresses() : underlay,
+                        endpoints.mainPort(),
+                        endpoints.sparePort()),
+                services);
     }
 
     static AdvertisedAddresses of(ServerSettings settings, int level) throws IOException {

@@ -120,13 +120,15 @@ public final class BackupRestorer {
             throws IOException {
         new NodeName(settings.name()).requireUnreserved();
         AdvertisedAddresses baseAddresses = ManagerLauncher.preflight(settings, environment);
+        FabricStateView view = OfflineStateLoader.viewOf(state);
+        ManagerLauncher.requireUnderlayHost(
+                settings, view.cluster().orElseThrow().pools());
         DataDirectory directory = DataDirectory.create(dataDirectory);
         FabricStateReplica fabric = null;
         FailedInitCleanupHook cleanupHook = FailedInitCleanupHook.register(directory);
         long epoch = header.epoch() + 1;
         try {
-            ClusterKeyring keyring =
-                    ClusterKeyring.open(OfflineStateLoader.viewOf(state), sealer, environment.certificateLifetime());
+            ClusterKeyring keyring = ClusterKeyring.open(view, sealer, environment.certificateLifetime());
             BootstrapManagerIdentity manager = BootstrapManagerIdentity.prepare(keyring, environment.clock());
             Path keyPath = directory.sealingKey(settings);
             SealingKeyFile keyFile = SealingKeyFile.create(keyPath, sealingKey, environment.passphrase());

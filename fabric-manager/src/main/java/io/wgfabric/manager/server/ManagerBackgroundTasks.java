@@ -329,7 +329,8 @@ final class ManagerBackgroundTasks implements AutoCloseable {
      * until the update is accepted.
      */
     private void publishAddresses(Node node) {
-        AdvertisedAddresses current = advertised;
+        AdvertisedAddresses current =
+                advertised.withoutOverlayAddresses(context.fabric().view(), node);
         boolean upToDate = node.endpoints().equals(current.endpoints())
                 && current.services().equals(node.services());
         if (current.equals(published)

@@ -3,6 +3,8 @@ package io.wgfabric.manager.server;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.agent.dns.DnsConfigurator;
+import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
@@ -31,6 +33,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +53,7 @@ final class ManagerLauncher {
         // The first manager joins at the initial feature level, at which the state machine accepts reserved names.
         new NodeName(settings.name()).requireUnreserved();
         AdvertisedAddresses baseAddresses = preflight(settings, environment);
+        requireUnderlayHost(settings, pools);
         DataDirectory directory = DataDirectory.create(dataDirectory);
         FabricStateReplica fabric = null;
         FailedInitCleanupHook cleanupHook = FailedInitCleanupHook.register(directory);
@@ -206,6 +210,9 @@ final class ManagerLauncher {
         SealingKeyFile keyFile;
         AdvertisedAddresses baseAddresses;
         try {
+            if (settings.tunnel()) {
+                prepareUnderlay(directory, settings, managers, environment);
+            }
             keyFile = SealingKeyFile.open(directory.sealingKey(settings), environment.passphrase());
             directory.unlock(keyFile);
             requireRestartable(directory, settings, environment);
@@ -223,6 +230,31 @@ final class ManagerLauncher {
             throw e;
         }
         return resume(directory, settings, baseAddresses, environment, keyFile, false);
+    }
+
+    /** Fails if a manager with a tunnel would advertise an overlay address. */
+    static void requireUnderlayHost(ServerSettings settings, List<Prefix> pools) throws IOException {
+        if (settings.tunnel()) {
+            UnderlayAddressFinder.requireOutsidePools(settings.advertise(), pools);
+        }
+    }
+
+    /** Ensures that no manager address resolves to an overlay name, and validates a new advertised host. */
+    private static void prepareUnderlay(
+            DataDirectory directory, ServerSettings settings, List<HostPort> hints, ManagerDependencies environment)
+            throws IOException {
+        List<String> endpoints = new ArrayList<>(directory.managers().api());
+        endpoints.add(settings.advertise());
+        hints.forEach(hint -> endpoints.add(hint.host()));
+        DnsConfigurator.withdrawNames(settings.interfaceName(), endpoints);
+        if (!settings.advertise().equals(directory.settings().advertise())) {
+            try {
+                Netmap netmap = InProcessAgentLauncher.loadNetmap(directory, environment.clock());
+                requireUnderlayHost(settings, netmap.pools());
+            } catch (CryptoException e) {
+                LOGGER.log(Level.DEBUG, "Cannot validate the advertised host: {0}", e.getMessage());
+            }
+        }
     }
 
     /** Checks that the manager in this directory may restart with these settings. */

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.storage;
 
+import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.net.Address;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 
@@ -43,18 +43,12 @@ public record HostPort(String host, int port) {
 
     public static List<Address> resolveAll(String host) throws IOException {
         try {
-            return Arrays.stream(InetAddress.getAllByName(host))
-                    .map(HostPort::withoutScope)
-                    .distinct()
+            return UnderlayAddressFinder.resolve(host).stream()
                     .limit(ClusterLimits.MAX_ENDPOINTS)
                     .toList();
         } catch (UnknownHostException e) {
             throw new IOException("cannot resolve host '" + host + "'; pass an IP address to --advertise", e);
         }
-    }
-
-    private static Address withoutScope(InetAddress address) {
-        return Address.of(address.getAddress());
     }
 
     /**

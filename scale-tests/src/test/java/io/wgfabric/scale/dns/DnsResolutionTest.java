@@ -32,7 +32,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
     private static final String START_DBUS = "mkdir -p /run/dbus /run/systemd; dbus-daemon --system --fork\n";
     private static final String RESOLVCONF_SETUP = """
         mkdir -p /run/resolvconf/interface; ln -sf /run/resolvconf/resolv.conf /etc/resolv.conf; touch /run/resolvconf/enable-updates
-        echo nameserver $1 | resolvconf -a eth0.dhcp
+        printf 'nameserver %s\\nsearch lan.example\\n' $1 | resolvconf -a eth0.dhcp
         """;
 
     /**
@@ -45,10 +45,11 @@ final class DnsResolutionTest extends NamespaceTestBase {
         ln -sf /run/systemd/resolve/stub-resolv.conf /etc/resolv.conf
         /lib/systemd/systemd-resolved >/run/resolved.log 2>&1 &
         until resolvectl dns eth0 $1; do sleep 0.1; done
+        resolvectl domain eth0 lan.example
         """,
             "network-manager",
             START_DBUS + """
-        printf '[main]\\ndns=dnsmasq\\nrc-manager=file\\n[global-dns-domain-*]\\nservers=%s\\n' $1 >/etc/NetworkManager/NetworkManager.conf
+        printf '[main]\\ndns=dnsmasq\\nrc-manager=file\\n[global-dns]\\nsearches=lan.example\\n[global-dns-domain-*]\\nservers=%s\\n' $1 >/etc/NetworkManager/NetworkManager.conf
         NetworkManager --no-daemon --state-file=/run/state >/run/manager.log 2>&1 &
         until nmcli general reload dns-full; do sleep 0.1; done
         """,
@@ -57,7 +58,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
             "openresolv",
             RESOLVCONF_SETUP,
             "libc-bin",
-            "echo nameserver $1 >/etc/resolv.conf"));
+            "printf 'nameserver %s\\nsearch lan.example\\n' $1 >/etc/resolv.conf"));
 
     private final FabricNode db = addPeer("db");
     private final Map<String, FabricNode> nodes = new TreeMap<>();
@@ -65,7 +66,8 @@ final class DnsResolutionTest extends NamespaceTestBase {
     DnsResolutionTest() {
         super(2, "resolver", "managers", "program", "names", "ms per name, including startup");
         String startDnsmasq = "dnsmasq -R -h -u root -x /run/dnsmasq.pid --address=/#/ --address=/$1/$2";
-        network.add("public", PUBLIC_DNS).sh(startDnsmasq, "www.example.org", "192.0.2.80");
+        network.add("public", PUBLIC_DNS)
+                .sh(startDnsmasq + " --host-record=vault.lan.example,$2", "www.example.org", "192.0.2.80");
         db.host().sh(startDnsmasq, "wiki.corp.example", "10.3.1.80");
         RESOLVER_SETUP.forEach((resolver, script) -> {
             NamespaceTestHost host = addHost("h" + nodes.size());
@@ -118,6 +120,26 @@ final class DnsResolutionTest extends NamespaceTestBase {
         awaitOutput(nodes.values(), "getent ahostsv4 later", "");
     }
 
+    @Order(0)
+    @Test
+    void nodeNameDoesNotShadowSearchDomain() {
+        assertVaultIsNotShadowed();
+        FabricNode vault = addPeer("vault");
+        awaitOutput(nodes.values(), "getent ahostsv4 vault.fabric.internal", vault.v4());
+        // Names are checked in order, so the agents have decided on the first once they publish the second.
+        cluster.runCliJson("dns", "add", "safe", "CNAME", "vault");
+        awaitOutput(nodes.values(), "getent ahostsv4 safe", vault.v4());
+        assertVaultIsNotShadowed();
+    }
+
+    /** The host's own vault has only an IPv4 address, and {@code getent hosts} asks for IPv6 first. */
+    private void assertVaultIsNotShadowed() {
+        nodes.forEach((resolver, node) -> assertEquals(
+                "192.0.2.80",
+                node.host().sh("(getent ahosts vault; getent hosts vault) | cut -d' ' -f1 | sort -u"),
+                resolver));
+    }
+
     @Order(2)
     @Test
     void forwardsPrivateDomainToUpstream() {
@@ -147,6 +169,11 @@ final class DnsResolutionTest extends NamespaceTestBase {
     void spokeQueriesHubAndUsesCacheWhileHubsAreDown() {
         cluster.runCliJson("mesh", "set", "--topology", "hub");
         awaitOutput(nodes.values(), "grep -c db.fabric /etc/hosts", 0);
+        awaitOutput(
+                List.of(nodes.get("systemd-resolved"), nodes.get("resolvconf"), nodes.get("openresolv")),
+                "getent ahostsv4 db",
+                db.v4());
+        assertVaultIsNotShadowed();
         awaitOutput(nodesUsingAgentDns(), "getent ahostsv4 db.fabric.internal", db.v4());
         cluster.managers().forEach(FabricNode::kill);
         awaitOutput(nodesUsingAgentDns(), "getent ahostsv4 db.fabric.internal", db.v4());

@@ -82,7 +82,7 @@ final class ShellTranscriptRunner implements AutoCloseable {
         for (String name : names) {
             String address = "10.77.0." + (11 + terminals.size());
             terminals.put(name, new TestHostShell(name, network.add(name.replace("-", ""), address), sharedDirectory));
-            hosts.append(address + " " + name + " " + name + ".example.net\n");
+            hosts.append(address + " " + name + ".example.net\n");
         }
         Files.writeString(sharedDirectory.resolve("hosts"), hosts);
     }

@@ -23,7 +23,7 @@ final class TestHostShell {
      * the shared directory ($2) and the command line ($3).
      */
     private static final String SHELL_SCRIPT = "unset FABRIC_DATA; hostname \"$0\" && mount --bind \"$1/lib\" /var/lib"
-            + " && { [ -e \"$1/hosts\" ] || cp \"$2/hosts\" \"$1/hosts\"; }"
+            + " && { [ -e \"$1/hosts\" ] || echo \"127.0.1.1 $0\" | cat \"$2/hosts\" - >\"$1/hosts\"; }"
             + " && mount --bind \"$1/hosts\" /etc/hosts && cd \"$2/desk\" && exec bash -c \"$3\" 2>&1";
 
     /** Matches the last line that a manager or agent prints before it is ready. */

@@ -3,6 +3,7 @@ package io.wgfabric.simulation.netns;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestFileUtils;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -31,11 +32,15 @@ final class NetworkNamespaceManager {
                 .toList();
     }
 
-    /** Creates a network namespace with a private {@code /etc/hosts}. {@code ip netns exec} bind-mounts that file. */
+    /** Creates a network namespace with private resolver files, which {@code ip netns exec} bind-mounts. */
     static void add(String namespace) {
         ExternalCommandRunner.runChecked("ip", "netns", "add", namespace);
         TestFileUtils.write(
                 CONFIG_DIRECTORY.resolve(namespace).resolve("hosts"), "127.0.0.1 localhost\n::1 localhost\n");
+        // The DNS servers of this machine are unreachable from the namespace.
+        if (Files.exists(Path.of("/etc/resolv.conf"))) {
+            TestFileUtils.write(CONFIG_DIRECTORY.resolve(namespace).resolve("resolv.conf"), "");
+        }
     }
 
     static void copyEtcEntry(String namespace, String name) {

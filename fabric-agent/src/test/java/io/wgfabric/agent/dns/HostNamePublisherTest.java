@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class HostsFileTest {
+class HostNamePublisherTest {
     private static final String ORIGINAL = "127.0.0.1 localhost\n# Grüße\n10.1.1.1 printer";
 
     @TempDir
@@ -38,18 +38,29 @@ class HostsFileTest {
     private Path directory;
 
     private Path file = Path.of("");
-    private HostsFile hosts = new HostsFile(file, "wgf0", false);
+    private HostNamePublisher hosts = new HostNamePublisher(new HostsFile(file, "wgf0", false));
+    private HostNamePublisher.Host host = host("laptop", List.of(), member(1).addresses());
 
     @BeforeEach
     void createHostsFile() throws IOException {
         file = Files.writeString(directory.resolve("hosts"), ORIGINAL);
-        hosts = new HostsFile(file, "wgf0", false);
+        hosts = new HostNamePublisher(new HostsFile(file, "wgf0", false));
+    }
+
+    private static HostNamePublisher.Host host(String name, List<String> underlay, List<Address> addresses) {
+        return new HostNamePublisher.Host(name, underlay, HostResolverConfig.parse("", name), addresses);
+    }
+
+    /** Returns the lines of the block. */
+    private String publish(Netmap netmap) throws IOException {
+        hosts.publish(netmap, host);
+        return Files.readString(file).replaceAll("(?s)^.*these lines.\n|# End.*", "");
     }
 
     private static Netmap netmap(@Nullable DnsSettings dns, long... nodes) {
         List<Member> members =
-                LongStream.of(nodes).mapToObj(HostsFileTest::member).toList();
-        List<Prefix> pools = prefixes("10.9.0.0/16");
+                LongStream.of(nodes).mapToObj(HostNamePublisherTest::member).toList();
+        List<Prefix> pools = prefixes("10.9.0.0/16", "fd09::/64");
         return new Netmap(
                 ClusterId.of(1), 1, new Revision(1), 1420, pools, members, null, null, null, null, null, dns, null);
     }
@@ -60,7 +71,7 @@ class HostsFileTest {
         NodeEndpoints endpoints = new NodeEndpoints(List.of(), 51820, 51821);
         return new Member(
                 NodeId.of(id),
-                new NodeName("web-" + id),
+                new NodeName(id == 9 ? "localhost" : "web-" + id),
                 NodeRole.PEER,
                 overlay,
                 keys,
@@ -72,23 +83,23 @@ class HostsFileTest {
 
     @Test
     void appendsNodeNamesAndRemovesThemCleanly() throws IOException {
-        hosts.update(netmap(null, 1, 2));
+        publish(netmap(null, 1, 2));
         String text = Files.readString(file);
         assertTrue(text.startsWith(ORIGINAL + "\n# The names of the fabric (wgf0)"), text);
         assertTrue(
                 text.contains("\n10.9.0.2 web-2.fabric.internal web-2\nfd09::2 web-2.fabric.internal web-2\n"), text);
 
-        hosts.update(netmap(null, 2));
+        publish(netmap(null, 2));
         assertTrue(!Files.readString(file).contains("web-1"), "the removed node must not be listed");
-        new HostsFile(file, "wgf0", false).update(null);
+        new HostsFile(file, "wgf0", false).update(List.of());
         assertEquals(ORIGINAL + "\n", Files.readString(file));
     }
 
     @Test
     void keepsHostEntriesAfterBlockWithoutEndMarker() throws IOException {
-        hosts.update(netmap(null, 1, 2));
+        publish(netmap(null, 1, 2));
         Files.writeString(file, Files.readString(file).replaceAll("# End.*\n", "10.1.1.2 scanner\n"));
-        hosts.update(netmap(null, 2));
+        publish(netmap(null, 2));
         String text = Files.readString(file);
         assertTrue(text.endsWith("(wgf0).\n10.1.1.2 scanner\n") && !text.contains("web-1"), text);
     }
@@ -96,21 +107,21 @@ class HostsFileTest {
     @Test
     void preservesExternalEditsAndRestoresDeletedBlock() throws IOException {
         Netmap netmap = netmap(null, 1);
-        hosts.update(netmap);
+        publish(netmap);
         String expected = Files.readString(file);
         Files.writeString(file, expected + "10.1.1.2 scanner\n");
-        hosts.update(netmap);
+        publish(netmap);
         assertEquals(expected + "10.1.1.2 scanner\n", Files.readString(file));
-        hosts.update(netmap(null));
+        publish(netmap(null, 2));
         assertTrue(Files.readString(file).endsWith("(wgf0).\n10.1.1.2 scanner\n"));
-        hosts.update(netmap);
+        publish(netmap);
         Files.writeString(file, ORIGINAL);
-        hosts.update(netmap);
+        publish(netmap);
         assertEquals(expected, Files.readString(file));
     }
 
     @Test
-    void usesClusterDomainAndCustomRecords() {
+    void usesClusterDomainAndCustomRecords() throws IOException {
         DnsSettings dns = new DnsSettings(
                 "corp.example",
                 List.of(new DnsRecord(new NodeName("db"), "10.9.0.77"), new DnsRecord(new NodeName("www"), "web-1")));
@@ -120,12 +131,32 @@ class HostsFileTest {
                 10.9.0.77 db.corp.example db
                 10.9.0.1 www.corp.example www
                 fd09::1 www.corp.example www
-                """, HostsFile.lines(netmap(dns, 1)));
+                """, publish(netmap(dns, 1)));
+    }
+
+    @Test
+    void withholdsHostsOwnNamesReservedNamesAndUnusableAddresses() throws IOException {
+        host = host("web-1", List.of("WEB-2.:7443"), addresses("10.9.0.1"));
+        Files.writeString(file, "fd77::1\tnas Web-3 # web-4\n10.1.1.5 web-5.fabric.internal\n");
+        assertEquals("""
+                10.9.0.1 web-1.fabric.internal
+                10.9.0.2 web-2.fabric.internal
+                10.9.0.3 web-3.fabric.internal
+                10.9.0.4 web-4.fabric.internal web-4
+                """, publish(netmap(null, 1, 2, 3, 4, 5, 9)));
+    }
+
+    @Test
+    void publishesNoUncheckedNameInDomainOfManagerAddress() throws IOException {
+        host = host("laptop", List.of("m1.corp.example:7443"), addresses("10.9.0.1"));
+        assertEquals(ORIGINAL, publish(netmap(new DnsSettings("corp.example", List.of()), 1)));
+        assertTrue(hosts.isTaken("web-1.corp.example"));
+        hosts.close();
     }
 
     @Test
     void doesNotModifySharedHostsFile() throws IOException {
-        new HostsFile(file, "wgf0", true).update(netmap(null, 1));
+        new HostNamePublisher(new HostsFile(file, "wgf0", true)).publish(netmap(null, 1), host);
         assertEquals(ORIGINAL, Files.readString(file));
     }
 }
