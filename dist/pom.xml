@@ -143,7 +143,7 @@
                 <data>
                   <src>${project.build.directory}/fabric-${project.version}.tar.gz</src>
                   <type>archive</type>
-                  <includes>fabric-${project.version}/fabric,fabric-${project.version}/start,fabric-${project.version}/lib/**,fabric-${project.version}/sbom.json</includes>
+                  <includes>fabric-${project.version}/fabric,fabric-${project.version}/start,fabric-${project.version}/prepare,fabric-${project.version}/helper,fabric-${project.version}/lib/**,fabric-${project.version}/sbom.json</includes>
                   <mapper>
                     <type>perm</type>
                     <strip>1</strip>
@@ -159,7 +159,7 @@
                 <data>
                   <src>${project.basedir}/../deploy/systemd</src>
                   <type>directory</type>
-                  <includes>*.service</includes>
+                  <includes>*.service,*.socket</includes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/usr/lib/systemd/system</prefix>

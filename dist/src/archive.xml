@@ -14,6 +14,14 @@
       <source>../deploy/start</source>
       <fileMode>0755</fileMode>
     </file>
+    <file>
+      <source>../deploy/systemd/prepare</source>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
+      <source>../deploy/systemd/helper</source>
+      <fileMode>0755</fileMode>
+    </file>
   </files>
   <fileSets>
     <fileSet>

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
@@ -99,8 +100,8 @@ public final class NetmapCacheFile {
         // Rewrite the preceding newline, because files from older versions do not end with one.
         ByteBuffer bytes = ByteBuffer.wrap(("\n" + line + "\n").getBytes(StandardCharsets.UTF_8));
         long position = validLength - 1;
-        try (FileChannel file =
-                FileChannel.open(directory.resolve(NodeDataFileName.NETMAP), StandardOpenOption.WRITE)) {
+        try (FileChannel file = FileChannel.open(
+                directory.resolve(NodeDataFileName.NETMAP), StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
             file.truncate(validLength);
             file.position(position);
             while (bytes.hasRemaining()) {

@@ -5,14 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Validates the systemd units with {@code systemd-analyze}, from Debian's {@code systemd} package. */
@@ -20,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("interop")
 class SystemdUnitsTest {
     /** The worst allowed {@code systemd-analyze security} score, multiplied by 10. See deploy/systemd/README.md. */
-    private static final String MAX_EXPOSURE = "27";
+    private static final String MAX_EXPOSURE = "24";
 
     private static final Path WORK_DIR = Path.of("target", "systemd");
 
@@ -32,7 +36,10 @@ class SystemdUnitsTest {
         return Files.writeString(
                 Files.createDirectories(WORK_DIR).resolve(name),
                 text.replace("\n" + line + "\n", "\n" + replacement + "\n")
-                        .replace("/usr/share/wgfabric/start", launcher.toString()));
+                        .replace("/usr/share/wgfabric/start", launcher.toString())
+                        .replace(
+                                "/usr/share/wgfabric",
+                                launcher.resolveSibling("systemd").toString()));
     }
 
     private record ProcessResult(int status, String output) {}
@@ -58,6 +65,25 @@ class SystemdUnitsTest {
     private static int securityExitStatus(Path unit) throws IOException, InterruptedException {
         return analyze("security", "--no-pager", "--offline=true", "--threshold=" + MAX_EXPOSURE, unit.toString())
                 .status();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        id                                 |                      | request not allowed
+        resolvectl revert wgf0 --help      |                      | request not allowed
+        firewall-cmd --state               |                      | request not allowed
+        write-dnsmasq ../wgf0              |                      | request not allowed
+        write-dnsmasq wgf0                 | log-queries          | invalid input
+        resolvconf -a tun0.wgf0            | options debug        | invalid input
+        """)
+    void helperRejectsOtherRequests(String request, @Nullable String input, String response) throws IOException {
+        Process helper = new ProcessBuilder("../deploy/systemd/helper")
+                .redirectErrorStream(true)
+                .start();
+        try (var stdin = helper.outputWriter(StandardCharsets.UTF_8)) {
+            stdin.write(request + "\n" + Objects.requireNonNullElse(input, ""));
+        }
+        assertEquals(response + "\n", new String(helper.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
     }
 
     @ParameterizedTest

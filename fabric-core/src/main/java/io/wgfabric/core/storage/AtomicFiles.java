@@ -15,6 +15,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes files atomically by writing a temporary file, syncing it, renaming it and syncing the directory. Files are
@@ -24,6 +25,9 @@ public final class AtomicFiles {
     private static final Set<PosixFilePermission> OWNER_DIRECTORY = PosixFilePermissions.fromString("rwx------");
     static final Set<PosixFilePermission> OWNER_FILE = PosixFilePermissions.fromString("rw-------");
     private static final Set<PosixFilePermission> PUBLIC_FILE = PosixFilePermissions.fromString("rw-r--r--");
+
+    private static final String UID = "unix:uid";
+    private static final int ROOT_UID = 0;
 
     private AtomicFiles() {}
 
@@ -40,6 +44,14 @@ public final class AtomicFiles {
 
     /** Atomically writes the bytes to the file with mode 0600. */
     public static void write(Path file, byte[] bytes) throws IOException {
+        write(file, bytes, null);
+    }
+
+    /**
+     * Like {@link #write(Path, byte[])}. If root writes the file, it gets the owner of {@code ownerSource}, if that
+     * exists. A node that runs as another user can then read what a command has changed.
+     */
+    public static void write(Path file, byte[] bytes, @Nullable Path ownerSource) throws IOException {
         Path tempFile = tempFile(file);
         try {
             Files.deleteIfExists(tempFile);
@@ -48,6 +60,9 @@ public final class AtomicFiles {
                 ByteBuffer buffer = ByteBuffer.wrap(bytes);
                 while (buffer.hasRemaining()) {
                     channel.write(buffer);
+                }
+                if (ownerSource != null) {
+                    copyOwner(ownerSource, tempFile);
                 }
                 channel.force(true);
             }
@@ -66,6 +81,16 @@ public final class AtomicFiles {
                 failure.addSuppressed(cleanupFailure);
             }
             throw failure;
+        }
+    }
+
+    /** Follows no links, because the other user controls the directory. */
+    private static void copyOwner(Path source, Path file) throws IOException {
+        if (Files.getAttribute(file, UID, LinkOption.NOFOLLOW_LINKS).equals(ROOT_UID) && Files.exists(source)) {
+            Object owner = Files.getAttribute(source, UID, LinkOption.NOFOLLOW_LINKS);
+            if (!owner.equals(ROOT_UID)) {
+                Files.setAttribute(file, UID, owner, LinkOption.NOFOLLOW_LINKS);
+            }
         }
     }
 

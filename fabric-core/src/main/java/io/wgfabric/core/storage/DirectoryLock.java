@@ -3,6 +3,7 @@ package io.wgfabric.core.storage;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
@@ -47,7 +48,9 @@ public final class DirectoryLock implements Closeable {
                 return Optional.empty();
             }
             FileChannel channel = FileChannel.open(
-                    file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), permissions(file));
+                    file,
+                    Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS),
+                    permissions(file));
             try {
                 if (channel.tryLock() != null) {
                     HELD.put(file, new DirectoryLock(file, channel));

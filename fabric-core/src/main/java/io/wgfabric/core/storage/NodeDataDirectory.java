@@ -71,7 +71,7 @@ public record NodeDataDirectory(Path path, SecretFileCipher cipher) {
         if (SECRET_FILES.contains(file)) {
             cipher.write(resolve(file), bytes);
         } else {
-            AtomicFiles.write(resolve(file), bytes);
+            AtomicFiles.write(resolve(file), bytes, resolve(NodeDataFileName.IDENTITY));
         }
     }
 

@@ -98,7 +98,7 @@ public final class SecretFileCipher {
 
     /** Writes a file atomically, readable only by its owner. */
     public void write(Path file, byte[] bytes) throws IOException {
-        AtomicFiles.write(file, shouldEncrypt.apply(file) ? encrypt(file, bytes) : bytes);
+        AtomicFiles.write(file, shouldEncrypt.apply(file) ? encrypt(file, bytes) : bytes, file);
     }
 
     private byte[] encrypt(Path file, byte[] bytes) throws IOException {

@@ -265,7 +265,7 @@ public final class SealingKeyFile {
         }
         byte[] bytes = Json.mapper().writeValueAsBytes(stored);
         try {
-            AtomicFiles.write(file, bytes);
+            AtomicFiles.write(file, bytes, file);
         } finally {
             Arrays.fill(bytes, (byte) 0);
             Arrays.fill(managerBytes, (byte) 0);
