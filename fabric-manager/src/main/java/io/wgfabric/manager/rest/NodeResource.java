@@ -205,10 +205,7 @@ final class NodeResource {
 
     void setIpv6(RestExchange exchange) {
         boolean enabled = exchange.parseBody(ApiRequests.SetIpv6Request.class).enabled();
-        update(
-                exchange,
-                node -> node.connectivity().ipv6Disabled() != enabled,
-                node -> new InternalCommand.SetIpv6(node, enabled));
+        update(exchange, node -> new InternalCommand.SetIpv6(node, enabled));
     }
 
     void rotate(RestExchange exchange) {
