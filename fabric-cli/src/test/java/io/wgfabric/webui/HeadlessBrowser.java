@@ -126,9 +126,9 @@ final class HeadlessBrowser implements AutoCloseable {
         }
     }
 
-    /** Discards the console errors caused by expected 401 responses. */
-    void discardUnauthorizedErrors() {
-        consoleErrors.removeIf(entry -> entry.contains("status of 401"));
+    /** Discards the console errors caused by expected responses with this HTTP status. */
+    void discardErrorsWithStatus(int status) {
+        consoleErrors.removeIf(entry -> entry.contains("status of " + status));
     }
 
     List<String> consoleErrors() {

@@ -95,7 +95,7 @@ class WebUiBrowserTest {
         assertThat(BrowserTestActions.heading(page, "Sign in")).isVisible();
         assertEquals(List.of(), page.context().cookies());
         // A poll that is in flight during the sign-out gets a 401.
-        browser.discardUnauthorizedErrors();
+        browser.discardErrorsWithStatus(401);
     }
 
     @Test
@@ -111,7 +111,7 @@ class WebUiBrowserTest {
 
         assertThat(page.locator("form [role=alert]")).containsText("credential");
         assertThat(page.getByLabel("Or paste a credential")).hasValue("");
-        browser.discardUnauthorizedErrors();
+        browser.discardErrorsWithStatus(401);
         assertThat(BrowserTestActions.heading(page, "Sign in")).isVisible();
     }
 
@@ -286,6 +286,7 @@ class WebUiBrowserTest {
         draft.fill("rules:");
         BrowserTestActions.button(page, "Test").click();
         assertThat(page.locator("#messages.wrong")).isVisible();
+        browser.discardErrorsWithStatus(400);
     }
 
     @Test
