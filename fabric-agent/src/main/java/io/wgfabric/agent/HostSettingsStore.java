@@ -90,7 +90,8 @@ public final class HostSettingsStore {
         return version;
     }
 
-    Optional<String> quarantineReason() throws IOException {
+    /** Returns why this node is quarantined, as last recorded by its agent. */
+    public Optional<String> quarantineReason() throws IOException {
         return directory
                 .readIfExists(NodeDataFileName.QUARANTINE, QuarantineState.class)
                 .map(QuarantineState::why);

@@ -145,7 +145,9 @@ public record LocalNodeStatus(
             LocalNodeStore store, Netmap netmap, IdentityStore.Identity identity, String interfaceName)
             throws IOException {
         List<String> messages = new ArrayList<>(warnings(netmap, interfaceName, LocalSubnets.attached()));
-        store.hostSettings().quarantineReason().ifPresent(reason -> messages.add("tunnels are down: " + reason));
+        store.hostSettings()
+                .quarantineReason()
+                .ifPresent(reason -> messages.add("tunnels are down: this node is quarantined (" + reason + ")"));
         store.hostSettings().filterError().ifPresent(messages::add);
         findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
         firewallConflicts(netmap, identity).stream()
@@ -217,6 +219,13 @@ public record LocalNodeStatus(
         var verifier =
                 new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, InstantSource.system());
         return verifier.restore(stored).verified().netmap();
+    }
+
+    /** Returns a copy that lists the given warning first. */
+    public LocalNodeStatus withWarning(String warning) {
+        List<String> all = Stream.concat(Stream.of(warning), warnings.stream()).toList();
+        return new LocalNodeStatus(
+                cluster, node, name, role, addresses, revision, interfaceName, backend, up, peers, exit, all, denied);
     }
 
     /** Returns a copy with the ping round-trip time of each connected peer. May block for several seconds. */

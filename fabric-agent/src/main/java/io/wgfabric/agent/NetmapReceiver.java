@@ -202,11 +202,12 @@ final class NetmapReceiver implements AutoCloseable {
                 return false;
             }
             if (slug.equals(ApiProblemType.NODE_REMOVED.slug())) {
-                removalReason = message;
+                removalReason = NetmapStreamClient.exclusionReason(message);
                 onChange.run();
             } else if (slug.equals(ApiProblemType.NODE_QUARANTINED.slug()) && !isQuarantined()) {
-                LOGGER.log(Level.WARNING, "Node is quarantined; deleting its interfaces: {0}", message);
-                quarantineReason = message;
+                String reason = NetmapStreamClient.exclusionReason(message);
+                LOGGER.log(Level.WARNING, "Node is quarantined ({0}); deleting its interfaces", reason);
+                quarantineReason = reason;
                 onChange.run();
             } else if (slug.equals(ApiProblemType.CERTIFICATE_EXPIRED.slug())) {
                 renewer.markExpired();

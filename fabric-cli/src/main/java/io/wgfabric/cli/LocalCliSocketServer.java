@@ -15,6 +15,7 @@ import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -39,6 +40,7 @@ final class LocalCliSocketServer implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(LocalCliSocketServer.class.getName());
 
     private static final int MAX_CONCURRENT_COMMANDS = 8;
+    private static final int MAX_SOCKET_PATH_BYTES = 106;
 
     /** The maximum lifetime of a CLI connection. It keeps a command from waiting at a prompt forever. */
     private static final long CONNECTION_TIMEOUT_SECONDS = 600;
@@ -94,6 +96,13 @@ final class LocalCliSocketServer implements AutoCloseable {
         } catch (IOException e) {
             return false;
         }
+    }
+
+    /** Returns whether the node is known to be stopped. That is unknown if the path is too long for a socket. */
+    static boolean isStopped(Path directory) {
+        String path =
+                NodeDataFileName.COMMAND_SOCKET.in(directory).toAbsolutePath().toString();
+        return path.getBytes(StandardCharsets.UTF_8).length <= MAX_SOCKET_PATH_BYTES && !isListening(directory);
     }
 
     private static void startDaemon(String name, Runnable task) {

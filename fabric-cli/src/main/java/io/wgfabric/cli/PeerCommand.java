@@ -10,6 +10,7 @@ import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.admin.NodeCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
@@ -125,8 +126,13 @@ final class PeerCommand {
 
         @Override
         public Integer call() throws IOException {
-            LocalNodeStatus status = LocalNodeStatus.read(runningNode == null ? nodeOptions.store() : runningNode)
-                    .withRoundTrips();
+            LocalNodeStore store = runningNode == null ? nodeOptions.store() : runningNode;
+            LocalNodeStatus observed = LocalNodeStatus.read(store).withRoundTrips();
+            LocalNodeStatus status =
+                    observed.role() == NodeRole.PEER && LocalCliSocketServer.isStopped(store.directory())
+                            ? observed.withWarning(
+                                    "the agent is not running, so this node gets no updates; start it with 'fabric peer run'")
+                            : observed;
             printer.printValue(status, () -> format(status, Instant.now(), printer.isWide()));
             return 0;
         }

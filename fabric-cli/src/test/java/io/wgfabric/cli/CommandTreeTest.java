@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -50,5 +51,21 @@ class CommandTreeTest {
                 .values()
                 .forEach(peer ->
                         assertEquals(Set.of("run"), peer.getSubcommands().keySet()));
+    }
+
+    /** Picocli applies a list's arity repeatedly, so a list with a bounded arity accepts surplus arguments. */
+    @Test
+    void noCommandAcceptsSurplusArguments() {
+        assertEquals(
+                List.of(), commandsWithBoundedLists(RootCommand.commandLine()).toList());
+    }
+
+    private static Stream<String> commandsWithBoundedLists(CommandLine command) {
+        return Stream.concat(
+                command.getCommandSpec().positionalParameters().stream()
+                        .filter(parameter ->
+                                parameter.isMultiValue() && !parameter.arity().isVariable())
+                        .map(parameter -> command.getCommandSpec().qualifiedName()),
+                command.getSubcommands().values().stream().flatMap(CommandTreeTest::commandsWithBoundedLists));
     }
 }

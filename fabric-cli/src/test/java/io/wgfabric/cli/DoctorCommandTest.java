@@ -1,13 +1,20 @@
 package io.wgfabric.cli;
 
 import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.LocalNodeStore;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.cli.doctor.DiagnosticResult;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.doctor.DoctorCommand;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.manager.server.ClusterTestBase;
+import io.wgfabric.manager.server.ManagerServer;
+import io.wgfabric.manager.server.TestCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -62,5 +69,83 @@ class DoctorCommandTest extends ClusterTestBase {
         assertTrue(text.startsWith("CHECK         RESULT   DETAILS\nstate         FAILED   m1 has"), text);
         assertTrue(text.contains("\npermissions   ok "), text);
         assertTrue(text.endsWith("\n\n1 failed, 0 with warnings.\n"), text);
+    }
+
+    private void startWithPeers(String... names) throws Exception {
+        ManagerServer manager = cluster.init("m1");
+        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
+        for (String name : names) {
+            TestCluster.joinAsPeer(
+                    new LocalNodeStore(root.resolve(name)), name, TestCluster.issueToken(manager, NodeRole.PEER, 1));
+        }
+    }
+
+    private String runOn(String host, int exitCode, String... arguments) {
+        CapturedCliResult result = CapturedCliResult.executeIn(root.resolve(host), arguments);
+        assertExitCode(exitCode, result);
+        return (result.out() + result.err()).replaceAll(" +", " ");
+    }
+
+    /** Runs {@code fabric doctor} and returns one line for each result of the given check. */
+    private List<String> findings(String host, String check, String... arguments) {
+        String[] command = CapturedCliResult.concat(new String[] {"doctor", "-o", "json"}, arguments);
+        return CapturedCliResult.executeIn(root.resolve(host), command)
+                .json()
+                .valueStream()
+                .filter(row -> row.path("check").asString().equals(check))
+                .map(row -> row.path("result").asString() + " "
+                        + row.path("found").asString() + ": " + row.path("mend").asString())
+                .toList();
+    }
+
+    @Test
+    void checksPortAgainstPolicy() throws Exception {
+        startWithPeers("web", "db");
+        assertEquals(List.of(), findings("m1", "policy", "web", "db"));
+        Path policy = Files.writeString(
+                root.resolve("policy.yaml"), "rules: [{from: ['node:web'], to: ['node:db'], ports: [tcp/5432]}]");
+        runOn("m1", 0, "policy", "set", policy.toString());
+
+        assertLinesMatch(
+                List.of("ok an access policy is active.*fabric doctor web db tcp/PORT.*"),
+                findings("m1", "policy", "web", "db"));
+        assertLinesMatch(
+                List.of("ok tcp/5432 from web to db is allowed .*"), findings("m1", "policy", "web", "db", "tcp/5432"));
+        assertLinesMatch(
+                List.of("failed tcp/5432 from db to web is denied .*"),
+                findings("m1", "policy", "db", "web", "tcp/5432"));
+        assertTrue(run("web", "db", "m1").errorLine().contains("tcp/"));
+        assertExitCode(2, run("web", "db", "tcp/5432", "tcp/22"));
+        assertTrue(runOn("web", 1, "doctor", "web", "db").contains("run this command on a manager"));
+    }
+
+    @Test
+    void reportsQuarantineInsteadOfRejectedRequests() throws Exception {
+        startWithPeers("web");
+        runOn("m1", 0, "node", "quarantine", "web", "--reason", "audit");
+
+        List<String> expected = List.of(
+                "failed web is quarantined (audit): to end the quarantine, run on a manager: fabric node release web");
+        assertEquals(expected, findings("web", "node"));
+        assertLinesMatch(List.of("ok .*"), findings("web", "manager"));
+        assertTrue(findings("m1", "node", "m1", "web", "tcp/22").containsAll(expected));
+    }
+
+    @Test
+    void warnsUntilAdvertisedRoutesAreApproved() throws Exception {
+        startWithPeers("gw");
+        runOn("gw", 0, "peer", "advertise-routes", "192.168.7.0/24,192.168.8.0/24,hub");
+        assertEquals(
+                "SUBNET APPROVED\nhub no\n192.168.7.0/24 yes\n192.168.8.0/24 no\n",
+                runOn("m1", 0, "node", "routes", "gw", "--approve", "192.168.7.0/24"));
+        assertEquals(
+                List.of(
+                        "warn advertised routes are not approved (192.168.8.0/24): run on a manager:"
+                                + " fabric node routes gw --approve 192.168.7.0/24,192.168.8.0/24",
+                        "warn the offer to be a hub is not approved: run on a manager: fabric node hub gw"),
+                findings("gw", "routes"));
+
+        runOn("m1", 0, "node", "routes", "gw", "--approve", "192.168.7.0/24,192.168.8.0/24");
+        assertLinesMatch(List.of("warn the offer to be a hub .*"), findings("gw", "routes"));
     }
 }

@@ -216,6 +216,11 @@ public final class NetmapStreamClient implements AutoCloseable {
         return true;
     }
 
+    /** Returns the reason in a manager's message about a quarantine or removal, without the leading status. */
+    public static String exclusionReason(String message) {
+        return message.replaceFirst("^(node \\S+ is )?(quarantined|removed): ", "");
+    }
+
     /** Aborts a read that is blocked on an unresponsive manager. */
     private void runWatchdog() {
         long delayNanos = READ_TIMEOUT.toNanos();

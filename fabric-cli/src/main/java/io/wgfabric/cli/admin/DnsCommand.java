@@ -14,6 +14,7 @@ import io.wgfabric.manager.client.FabricClient;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -104,13 +105,12 @@ public final class DnsCommand {
                 arity = "0..1",
                 paramLabel = "DOMAIN",
                 description = "New domain, e.g. corp.example. Omit it to show the current one.")
-        private List<String> domain = List.of();
+        private @Nullable String domain;
 
         @Override
         protected void run() throws IOException {
             FabricClient api = client.api();
-            printer.print(
-                    domain.isEmpty() ? api.getDns() : api.setDnsDomain(domain.get(0)), dns -> dns.domain() + "\n");
+            printer.print(domain == null ? api.getDns() : api.setDnsDomain(domain), dns -> dns.domain() + "\n");
         }
     }
 
@@ -135,8 +135,7 @@ public final class DnsCommand {
 
         @Override
         protected void run() throws IOException {
-            List<Endpoint> parsed = servers.stream()
-                    .filter(server -> !server.equals("none"))
+            List<Endpoint> parsed = NodeCommand.noneToEmpty(servers).stream()
                     .map(server -> server.matches("(\\[.*]|[^:]*):\\d+")
                             ? Endpoint.parse(server)
                             : new Endpoint(Address.parse(server), 53))

@@ -310,6 +310,7 @@ public final class NodeCommand {
 
         @Parameters(
                 index = "1..*",
+                arity = "0..*",
                 paramLabel = "+TAG|-TAG",
                 description = "Tag to add (+web) or remove (-web). Default: show the current tags.")
         private List<String> changes = List.of();
@@ -384,16 +385,23 @@ public final class NodeCommand {
             List<Prefix> routes = approved == null
                     ? null
                     : noneToEmpty(approved).stream().map(Prefix::parse).toList();
+            FabricClient api = client.api();
+            List<Prefix> pools = api.getStatus().value().pools();
             printer.print(
-                    routes == null ? client.api().getNode(node) : client.api().approveRoutes(node, routes, sameSite),
-                    row -> formatRoutes(row.forwarding()));
+                    routes == null ? api.getNode(node) : api.approveRoutes(node, routes, sameSite),
+                    row -> formatRoutes(row.forwarding(), pools));
         }
 
-        private static String formatRoutes(RoutingInfo routing) {
+        /** Shows advertised address pools as one {@code hub} row, because they are an offer to be a hub. */
+        private static String formatRoutes(RoutingInfo routing, List<Prefix> pools) {
             List<Prefix> approvedRoutes = Objects.requireNonNullElse(routing.routes(), List.of());
             List<Prefix> standby = Objects.requireNonNullElse(routing.standbyRoutes(), List.of());
             TextTable table = new TextTable("SUBNET", "APPROVED");
-            for (Prefix subnet : Objects.requireNonNullElse(routing.offeredRoutes(), List.<Prefix>of())) {
+            List<Prefix> subnets = new ArrayList<>(Objects.requireNonNullElse(routing.offeredRoutes(), List.of()));
+            if (subnets.removeAll(pools)) {
+                table.row("hub", routing.hub() ? "yes" : "no");
+            }
+            for (Prefix subnet : subnets) {
                 table.row(
                         subnet,
                         standby.contains(subnet) ? "yes (standby)" : approvedRoutes.contains(subnet) ? "yes" : "no");

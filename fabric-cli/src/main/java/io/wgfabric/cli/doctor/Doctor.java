@@ -4,7 +4,6 @@ import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
-import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
 import io.wgfabric.cli.doctor.NodeHealthChecks.InterfaceState;
@@ -14,9 +13,7 @@ import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.server.ConnectivityProbe;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.manager.server.ManagerApiClientFactory.ClientWithTrust;
@@ -160,7 +157,10 @@ final class Doctor {
             if (settings != null) {
                 checkManagerPorts(settings, installation);
             }
-            if (identity.interfaceName() != null && node.netmapFile().read().isPresent()) {
+            // The agent of a quarantined node deletes its interfaces on purpose.
+            if (identity.interfaceName() != null
+                    && node.netmapFile().read().isPresent()
+                    && node.hostSettings().quarantineReason().isEmpty()) {
                 int port = settings == null ? identity.mainPort() : settings.wireguardPort();
                 node.hostSettings()
                         .filterError()
@@ -241,9 +241,8 @@ final class Doctor {
             return;
         }
         IdentityStore.Identity identity = node.identity();
-        if (reports.stream().anyMatch(report -> report.status() != null)) {
-            checkNodeStatus(installation, identity, connection.client());
-        }
+        findings.addAll(new MembershipChecks(node, FabricClient.using(connection.client()), installation.startCommand())
+                .run(reports));
         if (identity.interfaceName() != null) {
             checkNeighborLimits(reports);
             checkPathMtus(identity.interfaceName(), reports);
@@ -288,18 +287,6 @@ final class Doctor {
                 .max()
                 .orElse(0);
         findings.addAll(HostPrerequisiteChecks.checkNeighborLimits(nodes, HostFactsCollector.neighborLimits()));
-    }
-
-    private void checkNodeStatus(
-            LocalNodeInfo installation, IdentityStore.Identity identity, ControlPlaneClient client) {
-        try {
-            NodeInfo node =
-                    FabricClient.using(client).getNode(identity.node().text()).value();
-            add(ManagerHealthChecks.checkNodeStatus(node, installation.startCommand()));
-        } catch (FabricClientException e) {
-            add(DiagnosticResult.failed(
-                    "node", "cannot get this node's status from the managers", String.valueOf(e.getMessage())));
-        }
     }
 
     private void checkPathMtus(String interfaceName, List<ManagerReport> reports) {

@@ -9,10 +9,12 @@ import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.manager.client.FabricClient;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -28,6 +30,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
             "  fabric doctor                          works before joining, too",
             "  fabric doctor --data /srv/fabric -o json",
             "  fabric doctor web-1 db-1               check connectivity between two nodes",
+            "  fabric doctor web-1 db-1 tcp/5432      also check the access policy",
             "  fabric doctor --context operator.json  check managers from a workstation",
         })
 public final class DoctorCommand implements Callable<Integer> {
@@ -40,26 +43,52 @@ public final class DoctorCommand implements Callable<Integer> {
     private OutputPrinter printer = new OutputPrinter();
 
     @Parameters(
-            arity = "0..2",
-            paramLabel = "NODE",
-            description = "Two node names or IDs. Checks only the connectivity between them.")
-    private List<String> pair = List.of();
+            index = "0",
+            arity = "0..1",
+            paramLabel = "FROM",
+            description = "Source node name or ID. Checks the connectivity to TO instead of this host.")
+    private @Nullable String from;
+
+    @Parameters(index = "1", arity = "0..1", paramLabel = "TO", description = "Destination node name or ID.")
+    private @Nullable String to;
+
+    @Parameters(
+            index = "2",
+            arity = "0..1",
+            paramLabel = "PROTO/PORT",
+            description = "Protocol and port to check against the access policy, e.g. tcp/5432.")
+    private @Nullable String port;
 
     @Override
     public Integer call() throws IOException {
-        if (pair.size() == 1) {
-            throw new IOException("a connectivity check needs two nodes: fabric doctor " + pair.get(0) + " OTHER_NODE");
-        }
-        List<DiagnosticResult> findings = pair.isEmpty()
+        List<DiagnosticResult> findings = from == null
                 ? Doctor.diagnose(
                         client.dataDir(), client.operatorFile(), client.hasExplicitContext(), InstantSource.system())
-                : NodeConnectivityChecks.diagnose(fetchNode(pair.get(0)), fetchNode(pair.get(1)));
+                : diagnosePair(from, to);
         printer.print(toJson(findings), () -> format(findings));
         return findings.stream().anyMatch(finding -> finding.severity() == Severity.FAILED) ? 1 : 0;
     }
 
-    private NodeConnectivityChecks.DiagnosedNode fetchNode(String node) throws IOException {
+    private List<DiagnosticResult> diagnosePair(String source, @Nullable String target) throws IOException {
+        if (target == null) {
+            throw new IOException("a connectivity check needs two nodes: fabric doctor " + source + " OTHER_NODE");
+        }
         FabricClient api = client.api();
+        List<DiagnosticResult> findings =
+                new ArrayList<>(NodeConnectivityChecks.diagnose(fetchNode(api, source), fetchNode(api, target)));
+        if (port != null) {
+            findings.add(NodeConnectivityChecks.checkPort(
+                    source,
+                    target,
+                    port,
+                    api.explainPolicy(source, target, port).value()));
+        } else if (api.getPolicy().value().policy() != null) {
+            findings.add(NodeConnectivityChecks.activePolicy(source, target));
+        }
+        return findings;
+    }
+
+    private static NodeConnectivityChecks.DiagnosedNode fetchNode(FabricClient api, String node) {
         return new NodeConnectivityChecks.DiagnosedNode(
                 api.getNode(node).value(), api.listPairs(node).value());
     }

@@ -6,6 +6,7 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.core.presence.ClusterClock;
+import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.core.wire.ClusterTimeInfo;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.StatusResponse;
@@ -94,6 +95,9 @@ final class ManagerHealthChecks {
         FabricClientException error = report.error();
         if (error == null) {
             return ok("manager", report.name() + " is reachable at " + report.address());
+        }
+        if (error.is(ApiProblemType.NODE_QUARANTINED)) {
+            return ok("manager", report.address() + " is reachable");
         }
         if (error.isRejection()) {
             return failed("manager", report.address() + " rejected the request", String.valueOf(error.getMessage()));
@@ -285,11 +289,7 @@ final class ManagerHealthChecks {
                         ? failed("node", name + " " + cause.split(": ", 2)[0], cause.split(": ", 2)[1])
                         : ok("node", name + " is online");
             case "pending" -> warning("node", name + " is pending approval", "fabric node approve " + name);
-            case "quarantined" ->
-                failed(
-                        "node",
-                        name + " is quarantined: " + cause,
-                        "fix the cause, then end the quarantine with: fabric node release " + name);
+            case "quarantined" -> NodeHealthChecks.quarantined(name, cause);
             case "suspect" -> warning("node", name + " has missed recent heartbeats", "check the node's log");
             default -> failed("node", "the managers receive no heartbeats from " + name, "start it: " + startCommand);
         };

@@ -4,7 +4,9 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
 import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
 import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.wire.ApiResponses.PairInfo;
+import io.wgfabric.core.wire.ApiResponses.PolicyExplanation;
 import io.wgfabric.core.wire.NodeInfo;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,19 +64,20 @@ final class NodeConnectivityChecks {
 
     private static DiagnosticResult checkNodeStatus(DiagnosedNode member) {
         String status = member.node().standing().status();
-        String message = member.name() + " is " + status + ", "
-                + member.node().standing().cause();
+        String cause = member.node().standing().cause();
+        String message = member.name() + " is " + status + " (" + cause + ")";
         String cloneRemedy = "this node is running on two hosts at once; stop the agent on one of them";
         String offlineRemedy = member.isDevice()
                 ? "turn on the tunnel in the device's WireGuard app, and check"
                         + " that no firewall blocks its UDP port"
-                : "start the node's agent or check the agent's log";
+                : "check the log on " + member.name() + ", or start the node there: fabric "
+                        + (member.node().role().equals(NodeRole.MGMT.text()) ? "server run" : "peer run");
         return switch (status) {
             case "online" ->
                 message.contains(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
                         ? failed("node", message, cloneRemedy)
                         : ok("node", member.name() + " is online");
-            case "quarantined" -> failed("node", message, "fabric node release " + member.name());
+            case "quarantined" -> NodeHealthChecks.quarantined(member.name(), cause);
             case "pending" -> failed("node", message, "fabric node approve " + member.name());
             default -> failed("node", message, offlineRemedy);
         };
@@ -106,8 +109,26 @@ final class NodeConnectivityChecks {
                     + pair.handshakeSeconds() + " s ago";
             return ok("pair", message);
         }
-        String remedy = "allow " + to.describePort() + " through firewalls, or run 'fabric node hub' to add a relay";
+        // A handshake needs both directions, so its absence does not show which host drops packets.
+        String remedy = "allow " + from.describePort() + " and " + to.describePort()
+                + " through firewalls; to find the blocked host, run 'fabric doctor' on both";
         return failed("pair", from.name() + " has had no recent WireGuard handshake with " + to.name(), remedy);
+    }
+
+    static DiagnosticResult checkPort(String from, String to, String port, PolicyExplanation verdict) {
+        String connection = port + " from " + from + " to " + to;
+        return verdict.open()
+                ? ok("policy", connection + " is allowed (" + verdict.why() + ")")
+                : failed(
+                        "policy",
+                        connection + " is denied (" + verdict.why() + ")",
+                        "see the rules with 'fabric policy show'");
+    }
+
+    static DiagnosticResult activePolicy(String from, String to) {
+        return ok(
+                "policy",
+                "an access policy is active; to check a port, run: fabric doctor " + from + " " + to + " tcp/PORT");
     }
 
     private static boolean hasSession(PairInfo pair) {

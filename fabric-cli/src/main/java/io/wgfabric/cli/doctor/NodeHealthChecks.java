@@ -7,12 +7,17 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 import io.wgfabric.agent.firewall.FirewallConflictDetector;
 import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.NodeInfo;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -173,6 +178,39 @@ final class NodeHealthChecks {
         return conflict.hook() == FirewallConflictDetector.Hook.INPUT
                 ? warning("firewall", conflict.summary(), conflict.fixCommand())
                 : failed("firewall", conflict.summary(), conflict.fixCommand());
+    }
+
+    static DiagnosticResult quarantined(String name, String reason) {
+        return failed(
+                "node",
+                name + " is quarantined (" + reason + ")",
+                "to end the quarantine, run on a manager: fabric node release " + name);
+    }
+
+    /** Warns about advertised routes that are not approved. Advertising an address pool is an offer to be a hub. */
+    static List<DiagnosticResult> checkRouteApprovals(NodeInfo node, List<Prefix> pools) {
+        List<Prefix> advertised = Objects.requireNonNullElse(node.forwarding().offeredRoutes(), List.of());
+        List<Prefix> approved = Objects.requireNonNullElse(node.forwarding().routes(), List.of());
+        List<Prefix> subnets =
+                advertised.stream().filter(route -> !pools.contains(route)).toList();
+        List<Prefix> unapproved =
+                subnets.stream().filter(route -> !approved.contains(route)).toList();
+        List<DiagnosticResult> findings = new ArrayList<>();
+        if (!unapproved.isEmpty()) {
+            // The command replaces the approvals, so it must repeat the existing ones.
+            findings.add(warning(
+                    "routes",
+                    "advertised routes are not approved (" + TableCellFormatter.join(unapproved) + ")",
+                    "run on a manager: fabric node routes " + node.name() + " --approve "
+                            + TableCellFormatter.join(subnets)));
+        }
+        if (advertised.stream().anyMatch(pools::contains) && !node.forwarding().hub()) {
+            findings.add(warning(
+                    "routes",
+                    "the offer to be a hub is not approved",
+                    "run on a manager: fabric node hub " + node.name()));
+        }
+        return findings;
     }
 
     static DiagnosticResult checkPortAvailable(String port, String option, boolean inUse) {

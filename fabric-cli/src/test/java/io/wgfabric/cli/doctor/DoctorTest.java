@@ -1,9 +1,12 @@
 package io.wgfabric.cli.doctor;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
 import java.io.IOException;
@@ -15,6 +18,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Runs the diagnostics against real managers with injected faults. */
@@ -123,5 +127,20 @@ class DoctorTest extends ClusterTestBase {
         assertTrue(failures(diagnose("m1"))
                 .get(0)
                 .startsWith("data cannot read the data directory " + root.resolve("m1") + ": "));
+    }
+
+    @Test
+    void expectsNoPingReplyFromManagerWithoutTunnel() throws Exception {
+        cluster.init("m1");
+        FabricClient api = FabricClient.open(root.resolve("m1/operator.json"));
+        await().until(() -> api.getNode("m1").value().heard() != null);
+
+        StatusResponse status = api.getStatus().value();
+        assertEquals("online", status.managers().get(0).status());
+        var expected = Map.of(status.manager().id(), false);
+        assertEquals(expected, MembershipChecks.expectedToAnswer(status, List.of()));
+        assertEquals(
+                expected,
+                MembershipChecks.expectedToAnswer(status, api.listNodes().value()));
     }
 }

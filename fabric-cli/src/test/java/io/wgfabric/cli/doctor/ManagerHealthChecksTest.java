@@ -158,7 +158,7 @@ class ManagerHealthChecksTest {
                 checkNodeStatus("pending").summary());
         assertSeverity(Severity.WARNING, checkNodeStatus("suspect"));
         assertEquals(
-                "web-1 is quarantined: odd traffic: fix the cause, then end the quarantine with:"
+                "web-1 is quarantined (odd traffic): to end the quarantine, run on a manager:"
                         + " fabric node release web-1",
                 checkNodeStatus("quarantined").summary());
         assertEquals(

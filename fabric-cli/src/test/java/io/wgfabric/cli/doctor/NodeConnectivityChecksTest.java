@@ -36,7 +36,10 @@ class NodeConnectivityChecksTest {
     @Test
     void skipsPathChecksIfNodeIsUnavailable() {
         assertEquals(
-                List.of("ok web is online", "FAILED db is quarantined, sending heartbeats: fabric node release db"),
+                List.of(
+                        "ok web is online",
+                        "FAILED db is quarantined (sending heartbeats): to end the quarantine, run on a manager:"
+                                + " fabric node release db"),
                 diagnose(member("web", "online"), member("db", "quarantined")));
     }
 
@@ -80,8 +83,8 @@ class NodeConnectivityChecksTest {
                 member("web", "online", pair(DB, "direct", null, null)),
                 member("db", "online", pair(new NodeId("n-0000000000003"), "direct", null, null)));
         assertEquals(
-                "FAILED web has had no recent WireGuard handshake with db: allow 51820/udp on db through"
-                        + " firewalls, or run 'fabric node hub' to add a relay",
+                "FAILED web has had no recent WireGuard handshake with db: allow 51820/udp on web and 51820/udp on db"
+                        + " through firewalls; to find the blocked host, run 'fabric doctor' on both",
                 lines.get(2));
         assertEquals("warn db has not reported on its tunnel to web yet: retry in a minute", lines.get(3));
     }

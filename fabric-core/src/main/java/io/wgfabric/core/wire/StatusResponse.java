@@ -62,8 +62,9 @@ public record StatusResponse(
      *
      * @param role {@code leader}, {@code follower}, {@code learner}, {@code unreachable} or {@code quarantined}
      * @param supports the highest feature level that its software supports
+     * @param tunnel whether it runs WireGuard; absent in the response of an older manager
      */
-    public record ManagerInfo(NodeId id, NodeName name, String role, String api, String status, int supports) {}
+    public record ManagerInfo(NodeId id, NodeName name, String role, String api, String status, int supports, @Nullable Boolean tunnel) {}
 
     /** The Raft status of the responding manager. */
     public record RaftInfo(String role, long term, long committed, long applied) {}

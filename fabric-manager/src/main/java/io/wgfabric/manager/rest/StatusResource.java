@@ -139,7 +139,8 @@ final class StatusResource {
                 role(node, log),
                 services == null ? "" : services.api(),
                 NodeInfoMapper.status(node, context.presence()),
-                services == null ? FeatureLevels.INITIAL : services.maxFeatureLevel());
+                services == null ? FeatureLevels.INITIAL : services.maxFeatureLevel(),
+                context.presence().hasTunnel(node.id()));
     }
 
     private String role(Node node, RaftMemberStatus log) {

@@ -152,7 +152,7 @@ public final class ManagerApiClientFactory {
             throw new IOException(denied);
         }
         throw new IOException("no credential found in " + dataDirectory
-                + "; specify a credential file with --context or FABRIC_CONTEXT");
+                + "; run this command on a manager, or specify a credential file with --context or FABRIC_CONTEXT");
     }
 
     private static ClientWithTrust forOperator(

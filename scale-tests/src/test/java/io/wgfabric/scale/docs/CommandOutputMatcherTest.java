@@ -56,4 +56,13 @@ final class CommandOutputMatcherTest {
         assertTrue(CommandOutputMatcher.matches(List.of("...", "m1      online   2s ago"), DOCUMENTED));
         assertFalse(CommandOutputMatcher.matches(List.of("...", "m2      online   2s ago"), DOCUMENTED));
     }
+
+    @Test
+    void pingMatchesOnlyIfAnswered() {
+        List<String> answered = List.of("1 packets transmitted, 1 received, 0% packet loss, time 0ms");
+        assertTrue(CommandOutputMatcher.matches(
+                answered, List.of("4 packets transmitted, 1 received, 75% packet loss, time 3ms")));
+        assertFalse(CommandOutputMatcher.matches(
+                answered, List.of("4 packets transmitted, 0 received, 100% packet loss, time 3ms")));
+    }
 }

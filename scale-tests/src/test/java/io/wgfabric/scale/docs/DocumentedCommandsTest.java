@@ -164,7 +164,7 @@ final class DocumentedCommandsTest {
                         .map(MarkdownCommandParser.Entry::command)
                         .toList();
 
-        int firstPingIndex = commands.indexOf("ping -c 1 10.120.0.3");
+        int firstPingIndex = commands.indexOf("ping -c 1 -w 15 10.120.0.3");
         assertEquals(3, firstPingIndex, "commands needed for the first tunnel");
         assertEquals(
                 5,

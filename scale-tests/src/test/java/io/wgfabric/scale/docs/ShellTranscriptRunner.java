@@ -35,9 +35,9 @@ final class ShellTranscriptRunner implements AutoCloseable {
 
     private static final Pattern WAITING_LINE = Pattern.compile("[Ww]aiting for .*");
 
-    /** Matches read-only commands. These are retried until the cluster has converged. */
+    /** Matches read-only commands. These are retried until the cluster has converged, except for a ping with a deadline, which must wait by itself as it does for a reader. */
     private static final Pattern READ_ONLY_COMMAND = Pattern.compile(
-            "(fabric (\\w+ )?(list|show|status|doctor|routes \\S+)|ping|getent|dig|wg show)\\b(?!.*--approve).*");
+            "(fabric (\\w+ )?(list|show|status|doctor|routes \\S+)|ping(?!.* -w )|getent|dig|wg show)\\b(?!.*--approve).*");
 
     /** Matches a log line of a manager or agent. */
     private static final Pattern LOG_LINE = Pattern.compile("[0-9-]{10}T[0-9:.]+Z (DEBUG|INFO|WARN|ERROR) .*");

@@ -1,0 +1,119 @@
+package io.wgfabric.cli.doctor;
+
+import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
+
+import io.wgfabric.agent.LocalNodeStatus;
+import io.wgfabric.agent.LocalNodeStore;
+import io.wgfabric.agent.client.NetmapStreamClient;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.ApiProblemType;
+import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.FabricClientException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/** Checks that the local node takes part in the cluster: its status, its route approvals and its tunnels. */
+final class MembershipChecks {
+    private final LocalNodeStore store;
+    private final FabricClient api;
+    private final String startCommand;
+
+    MembershipChecks(LocalNodeStore store, FabricClient api, String startCommand) {
+        this.store = store;
+        this.api = api;
+        this.startCommand = startCommand;
+    }
+
+    List<DiagnosticResult> run(List<ManagerReport> reports) {
+        Optional<StatusResponse> cluster = reports.stream()
+                .map(ManagerReport::status)
+                .filter(Objects::nonNull)
+                .findFirst();
+        try {
+            return cluster.isPresent() ? checkMember(cluster.get()) : checkQuarantine(reports);
+        } catch (IOException | FabricClientException e) {
+            return List.of(failed("node", "cannot get this node's status", String.valueOf(e.getMessage())));
+        }
+    }
+
+    /** Finds a quarantine in the managers' rejections or, failing that, in the agent's record. */
+    private List<DiagnosticResult> checkQuarantine(List<ManagerReport> reports) throws IOException {
+        String name = store.identity().name().text();
+        Optional<String> recorded = store.hostSettings().quarantineReason();
+        return reports.stream()
+                .map(ManagerReport::error)
+                .filter(Objects::nonNull)
+                .filter(error -> error.is(ApiProblemType.NODE_QUARANTINED))
+                .map(error -> NetmapStreamClient.exclusionReason(String.valueOf(error.getMessage())))
+                .findFirst()
+                .or(() -> recorded)
+                .map(reason -> List.of(NodeHealthChecks.quarantined(name, reason)))
+                .orElse(List.of());
+    }
+
+    private List<DiagnosticResult> checkMember(StatusResponse cluster) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        NodeInfo node = api.getNode(identity.node().text()).value();
+        String status = node.standing().status();
+        if (!status.equals("quarantined")
+                && store.hostSettings().quarantineReason().isPresent()) {
+            return List.of(failed(
+                    "node",
+                    node.name() + " was released from quarantine, but its tunnels are still down",
+                    "retry in a minute, or start the node if it is stopped: " + startCommand));
+        }
+        List<DiagnosticResult> findings = new ArrayList<>();
+        findings.add(ManagerHealthChecks.checkNodeStatus(node, startCommand));
+        if (status.equals("online")) {
+            checkTunnels(identity, cluster).ifPresent(findings::add);
+        }
+        findings.addAll(NodeHealthChecks.checkRouteApprovals(node, cluster.pools()));
+        return findings;
+    }
+
+    /** Returns empty if pings would not enter the tunnel, which other checks report. */
+    private Optional<DiagnosticResult> checkTunnels(IdentityStore.Identity identity, StatusResponse cluster)
+            throws IOException {
+        String interfaceName = identity.interfaceName();
+        if (interfaceName == null || !HostFactsCollector.hasInterface(interfaceName)) {
+            return Optional.empty();
+        }
+        Netmap netmap = LocalNodeStatus.netmap(store, identity);
+        if (LocalNodeStatus.findRouteLeak(netmap, identity.node()).isPresent()) {
+            return Optional.empty();
+        }
+        Map<NodeId, Boolean> expected = expectedToAnswer(
+                cluster, identity.role() == NodeRole.MGMT ? api.listNodes().value() : List.of());
+        return netmap.member(identity.node())
+                .flatMap(self -> TunnelCheck.run(self, netmap.agents(), expected, TunnelCheck::ping));
+    }
+
+    /** Returns whether each node is online and runs WireGuard, where that is known. A peer cannot list the nodes. */
+    static Map<NodeId, Boolean> expectedToAnswer(StatusResponse cluster, List<NodeInfo> nodes) {
+        Map<NodeId, Boolean> expected = new HashMap<>();
+        for (StatusResponse.ManagerInfo manager : cluster.managers()) {
+            Boolean tunnel = manager.tunnel();
+            if (tunnel != null) {
+                expected.put(manager.id(), tunnel && manager.status().equals("online"));
+            }
+        }
+        for (NodeInfo node : nodes) {
+            NodeInfo.HeartbeatInfo heartbeat = node.heard();
+            boolean tunnel = heartbeat != null && !heartbeat.backend().equals(Heartbeat.NO_TUNNEL);
+            expected.put(node.id(), tunnel && node.standing().status().equals("online"));
+        }
+        return expected;
+    }
+}
