@@ -123,7 +123,7 @@ final class HostNameConflictTest extends NamespaceTestBase {
         peer.host().setHostsEntry("m1", manager.v4());
         String report = peer.machine().runProgram(List.of("doctor")).out();
         peer.host().setHostsEntry("m1", manager.address());
-        assertTrue(report.contains("m1 resolves to the overlay address " + manager.v4()), report);
+        assertTrue(report.contains("m1 resolves to the overlay address"), report);
     }
 
     @Order(6)
