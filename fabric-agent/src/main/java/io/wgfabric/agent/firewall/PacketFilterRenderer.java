@@ -9,6 +9,7 @@ import static io.wgfabric.agent.firewall.PolicyChainRenderer.Direction.REQUEST;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.firewall.NftablesTable.Chain;
 import io.wgfabric.agent.firewall.NftablesTable.Match;
+import io.wgfabric.api.net.AddressRanges;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.access.TrafficSourceOrDestination;
 import java.util.List;
@@ -157,8 +158,12 @@ final class PacketFilterRenderer {
                 .add(DROP_UNROUTED);
     }
 
+    /** Handles packets that this host forwards out of a tunnel. Its cloud metadata service would take them for its own. */
     private Chain leaveOverlay() {
-        return table.chain("leave_overlay").add(toInternet(), "accept").add("goto deliver");
+        return table.chain("leave_overlay")
+                .add(to(AddressRanges.METADATA), "ct direction original ct status & dnat == 0 " + DROP_UNROUTED)
+                .add(toInternet(), "accept")
+                .add("goto deliver");
     }
 
     /** Handles packets that this host forwards into a tunnel. {@link #toOverlay} checks them again after NAT. */

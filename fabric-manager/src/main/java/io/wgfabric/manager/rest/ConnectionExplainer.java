@@ -5,6 +5,7 @@ import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressRanges;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
@@ -172,6 +173,9 @@ final class ConnectionExplainer {
                 return new Party(
                         text, Location.GATEWAY, gateway.get(), gateway.get().flowEndpoint());
             }
+        }
+        if (AddressRanges.METADATA.stream().anyMatch(range -> range.contains(prefix))) {
+            throw new UnreachableException(text + " is a link-local or cloud metadata address, which is never routed");
         }
         TrafficSourceOrDestination attributes = TrafficSourceOrDestination.of(prefix);
         List<Member> routers = routers(route -> route.length() > 0 && route.contains(prefix));

@@ -1,9 +1,12 @@
 package io.wgfabric.scale.docs;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Checks the links, the size and the code blocks of this repository's documentation. */
@@ -43,5 +46,30 @@ final class DocumentationTest {
         sections.forEach((section, words) -> System.out.printf("%6d %s%n", words, section));
         System.out.printf("%6d hand-written words in total%n", total);
         assertTrue(total > 0 && total <= MAX_WORDS, "docs has " + total + " words; the limit is " + MAX_WORDS);
+    }
+
+    @Test
+    void everyStatementAboutARoleNamesAnExistingTest() {
+        String page = RepositoryFiles.read(RepositoryFiles.ROOT.resolve("docs/concepts/security.md"));
+        List<String> rows = page.lines()
+                .dropWhile(line -> !line.startsWith("| Role |"))
+                .skip(2)
+                .takeWhile(line -> line.startsWith("|"))
+                .toList();
+        List<Path> files = RepositoryFiles.list(RepositoryFiles.ROOT);
+        Pattern reference = Pattern.compile("`(\\w+Test)\\.(\\w+)`");
+
+        assertFalse(rows.isEmpty(), "the table of roles is missing");
+        assertNone(rows.stream().filter(reference.asPredicate().negate()).toList());
+        assertNone(reference
+                .matcher(page)
+                .results()
+                .filter(test -> files.stream()
+                        .filter(file -> file.endsWith(test.group(1) + ".java"))
+                        .map(RepositoryFiles::read)
+                        .noneMatch(Pattern.compile("@\\w*Test\\b[^;]*void " + test.group(2) + "\\(")
+                                .asPredicate()))
+                .map(test -> "no such test: " + test.group())
+                .toList());
     }
 }

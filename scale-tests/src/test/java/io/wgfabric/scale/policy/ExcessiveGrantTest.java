@@ -10,6 +10,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestFileUtils;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -58,6 +59,25 @@ final class ExcessiveGrantTest extends NamespaceTestBase {
     }
 
     @Order(2)
+    @Test
+    void subnetRouterDoesNotExposeItsMetadataService() {
+        Address metadata = addHostBehind(peer, "100.100.100.200");
+        Address server = addHostBehind(peer, "100.100.7.2");
+        advertiseAndApprove(peer, "100.100.0.0/16");
+        NamespaceTestHost phone = addHost("phone");
+        wgQuickUp(phone, addDevice(phone, "phone.conf"));
+        phone.awaitPing(server);
+        assertTrue(peer.reaches(metadata));
+        assertFalse(phone.reaches(metadata));
+        assertFalse(policyAllows("/v1/policy/explain?from=phone&port=icmp&to=" + metadata));
+
+        // A compromised node can override the routing rule that keeps such packets out of the tunnel.
+        cluster.manager().host().sh("ip rule add pref 100 to $1 lookup 5181", metadata);
+        assertTrue(cluster.manager().reaches(server));
+        assertFalse(cluster.manager().reaches(metadata));
+    }
+
+    @Order(3)
     @ParameterizedTest
     @ValueSource(strings = {"[]", "# [tcp/22]"})
     void emptyPortListOpensNoPort(String ports) {
