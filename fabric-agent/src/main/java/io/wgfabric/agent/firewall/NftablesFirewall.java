@@ -19,6 +19,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * {@link #onChange} and {@link #list}.
  */
 public final class NftablesFirewall {
+    static final String LOAD_ERROR_PREFIX = "nft failed to load the firewall rules: ";
+
     private static final Logger LOGGER = System.getLogger(NftablesFirewall.class.getName());
     private static final String NFT = "nft";
 
@@ -118,8 +120,7 @@ public final class NftablesFirewall {
         ProcessRunner.Result result = runner.run(List.of(NFT, "-f", "-"), script.getBytes(StandardCharsets.US_ASCII));
         String error = result.isSuccess()
                 ? ""
-                : "nft failed to load the firewall rules: "
-                        + result.stderr().lines().findFirst().orElse(result.errorMessage());
+                : LOAD_ERROR_PREFIX + result.stderr().lines().findFirst().orElse(result.errorMessage());
         if (!result.isSuccess() && loggedErrors.add(error)) {
             LOGGER.log(Level.WARNING, error);
         }

@@ -10,6 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -24,9 +26,16 @@ final class NftablesFlushProtection {
     private static final String COPY_SUFFIX = "_held";
     private static final Pattern PRIORITY = Pattern.compile(" priority (-?\\d+)");
 
+    /** The amount of obsolete rules at which the nft process is replaced. It keeps all input in its command history. */
+    private static final int MAX_OBSOLETE_BYTES = 2 << 20;
+
+    /** Without a home directory, nft neither loads that history nor saves it to {@code ~/.nft.history}. */
+    private static final String COMMAND = "HOME=/dev/null exec nft -i >/dev/null 2>&1";
+
     private final ProcessRunner runner;
     private final Map<String, String> copies = new HashMap<>();
     private @Nullable Process nft;
+    private long obsoleteBytes;
 
     NftablesFlushProtection(ProcessRunner runner) {
         this.runner = runner;
@@ -37,6 +46,11 @@ final class NftablesFlushProtection {
             stop();
         }
         if (!rules.equals(copies.get(table))) {
+            obsoleteBytes +=
+                    Objects.requireNonNullElse(copies.remove(table), "").length();
+            if (nft != null && obsoleteBytes > MAX_OBSOLETE_BYTES) {
+                restart(nft);
+            }
             // Delete the old copy in its own transaction. If nft rejects the new rules, the old copy must not keep
             // dropping traffic that they allow.
             String copy = "table inet " + table + COPY_SUFFIX;
@@ -44,6 +58,16 @@ final class NftablesFlushProtection {
             send(copy + " { flags owner; " + afterOriginal(rules).replace("\n", "; ") + "}");
             copies.put(table, rules);
         }
+    }
+
+    private void restart(Process process) {
+        Map<String, String> current = Map.copyOf(copies);
+        stop();
+        // The names of the copies are taken until their owner has exited.
+        process.onExit()
+                .completeOnTimeout(process, ProcessRunner.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .join();
+        current.forEach(this::protect);
     }
 
     /** Moves the chains behind those of the original table, so that only the original counts dropped packets. */
@@ -65,7 +89,7 @@ final class NftablesFlushProtection {
         try {
             Process process = nft;
             if (process == null) {
-                process = runner.start(List.of("sh", "-c", "exec nft -i >/dev/null 2>&1"));
+                process = runner.start(List.of("sh", "-c", COMMAND));
                 nft = process;
             }
             OutputStream stdin = process.getOutputStream();
@@ -81,6 +105,7 @@ final class NftablesFlushProtection {
     /** Stops the nft process. The kernel then deletes the nftables tables that the process owns. */
     void stop() {
         copies.clear();
+        obsoleteBytes = 0;
         if (nft != null) {
             nft.destroy();
             nft = null;

@@ -96,6 +96,13 @@ final class NftablesTable {
                 .orElse("meta nfproto " + family(v4));
     }
 
+    /** Matches the connections whose destination before NAT is in one of the prefixes. */
+    Match originallyTo(Collection<Prefix> prefixes) {
+        return v4 -> addressSet(prefixes, v4)
+                .map(set -> "ct original " + header(v4) + " daddr " + set)
+                .orElse(null);
+    }
+
     /** Matches packets in which an expression has one of the values. */
     static Match anyOf(String expression, Collection<?> values) {
         return v4 -> values.isEmpty() ? null : expression + " " + set(values);

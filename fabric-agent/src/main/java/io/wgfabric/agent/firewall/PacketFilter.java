@@ -1,5 +1,6 @@
 package io.wgfabric.agent.firewall;
 
+import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.access.ClusterServices;
 import io.wgfabric.core.access.FilterRule;
@@ -79,9 +80,17 @@ public final class PacketFilter {
             config = newConfig;
             host = newHost;
         }
-        return previous.isEmpty() || previous.equals(rules)
-                ? firewall.apply(table, rules)
-                : drops.preserveAcross(() -> firewall.apply(table, rules));
+        try {
+            return previous.isEmpty() || previous.equals(rules)
+                    ? firewall.apply(table, rules)
+                    : drops.preserveAcross(() -> firewall.apply(table, rules));
+        } catch (NetworkConfigException e) {
+            if (Thread.currentThread().isInterrupted()) {
+                // The agent is stopping, which must leave the tunnel up.
+                throw e;
+            }
+            return NftablesFirewall.LOAD_ERROR_PREFIX + e.getMessage();
+        }
     }
 
     public void remove() {

@@ -140,9 +140,12 @@ final class PacketFilterRenderer {
 
     /** Handles packets for this node's overlay addresses that did not arrive through a tunnel. */
     private Chain toOwnAddress() {
+        Chain fromSite = acceptResponses(table.chain("from_site")).add(CHECK_REQUEST);
         Chain chain = table.chain("to_own_address")
-                .add(from(config.forwarding().sites()), "ct direction reply accept")
-                .add(from(config.forwarding().sites()), CHECK_REQUEST);
+                // This host has connected to a port that it publishes at its own overlay address.
+                .add("ct status dnat ct direction reply accept")
+                .add(from(config.forwarding().sites()), "goto " + fromSite.name())
+                .add(anyOf("iifname", quoted(host.external())), DROP_EXTERNAL);
         quoted(host.containers()).forEach(pattern -> chain.add("iifname " + pattern + " accept"));
         return chain.add(DROP_EXTERNAL);
     }
@@ -153,9 +156,17 @@ final class PacketFilterRenderer {
      */
     private Chain deliver() {
         return acceptResponses(table.chain("deliver"))
-                .add("ct status dnat accept")
+                .add("ct status dnat goto " + deliverTranslated().name())
                 .add(to(local), "accept")
                 .add(DROP_UNROUTED);
+    }
+
+    /** Handles packets for a published port. Those that were accepted only for relaying must not reach it. */
+    private Chain deliverTranslated() {
+        return table.chain("deliver_translated")
+                .add(table.originallyTo(local), "accept")
+                .add(table.originallyTo(config.overlayPrefixes()), DROP_UNROUTED)
+                .add("accept");
     }
 
     /** Handles packets that this host forwards out of a tunnel. Its cloud metadata service would take them for its own. */

@@ -16,9 +16,11 @@ import io.wgfabric.core.access.FilterRule;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -147,6 +149,8 @@ class PacketFilterTest {
                 config(List.of(db.v4), new ForwardingConfigurator.Config(true, POOLS, List.of(), db.subnets), null),
                 HostInterfaces.NONE);
         assertFalse(canReach(laptop, PRINTER, 22), "a relay's own address in a relayed subnet should be blocked");
+        assertFalse(canReach(laptop, PRINTER, 8080), "a port published at that address should be blocked too");
+        assertTrue(canReach(laptop, db.v4, 8080));
 
         List<Prefix> hub = List.of(web.v4.toPrefix(), web.v6.toPrefix());
         var tenant = new ClusterServices(config.addresses(), hub);
@@ -220,6 +224,36 @@ class PacketFilterTest {
         assertEquals(error, firewall.apply("refused", "no such words drop\n"));
         assertEquals("", firewall.apply("taken", validRules));
         firewall.release();
+    }
+
+    /** An exception would abort the reconcile pass, and leave the tunnel up under the previous rules. */
+    @Test
+    void reportsNftThatCannotRun() {
+        PacketFilter filter = new PacketFilter(new NftablesFirewall(new ProcessRunner(List.of("/missing"))), "wgf0");
+        for (List<Prefix> subnets : List.of(List.<Prefix>of(), List.of(PRINTER.toPrefix()))) {
+            assertEquals(
+                    "nft failed to load the firewall rules: program '/missing' is not installed",
+                    filter.apply(config(List.of(), subnets, List.of()), HostInterfaces.NONE));
+        }
+    }
+
+    @Test
+    void replacesNftProcessBeforeItsHistoryGrowsLarge() {
+        Node node = testbed.add("a");
+        NftablesFlushProtection protection = new NftablesFlushProtection(new ProcessRunner(node.prefix()));
+        protection.protect("small", "chain kept { }\n");
+        protection.protect("large", "chain first { }\n" + " ".repeat(2 << 20));
+        ProcessHandle first = ProcessHandle.current()
+                .children()
+                .filter(child -> child.info().commandLine().orElse("").endsWith("nft -i"))
+                .max(Comparator.comparing(child -> child.info().startInstant().orElseThrow()))
+                .orElseThrow();
+
+        protection.protect("large", "chain updated { }\n");
+
+        assertFalse(first.isAlive());
+        await().until(() -> Stream.of("kept", "updated").allMatch(node.run("nft", "list", "ruleset")::contains));
+        protection.stop();
     }
 
     /** Filter rules stay active after the agent stops. Another process can remove them. */

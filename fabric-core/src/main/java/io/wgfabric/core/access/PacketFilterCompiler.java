@@ -18,6 +18,7 @@ public final class PacketFilterCompiler {
     private final List<Prefix> pools;
 
     private final Map<Integer, List<Prefix>> sourcesByRuleIndex = new HashMap<>();
+    private final Map<PolicySelector, List<TrafficSourceOrDestination>> nodesBySelector = new HashMap<>();
 
     /** Creates a compiler for ACL rules whose groups are already expanded. The pools must cover all nodes. */
     public PacketFilterCompiler(
@@ -25,6 +26,14 @@ public final class PacketFilterCompiler {
         this.rules = List.copyOf(rules);
         this.nodes = nodes;
         this.pools = List.copyOf(pools);
+        // Each tenant has its own tag, so a search of all nodes per tag would take quadratic time.
+        for (TrafficSourceOrDestination node : nodes) {
+            for (String tag : node.tags()) {
+                nodesBySelector
+                        .computeIfAbsent(new PolicySelector(Kind.TAG, tag), key -> new ArrayList<>())
+                        .add(node);
+            }
+        }
     }
 
     /**
@@ -86,10 +95,17 @@ public final class PacketFilterCompiler {
     private List<Prefix> addressesOf(List<PolicySelector> selectors) {
         return selectors.contains(PolicySelector.ANY)
                 ? pools
-                : nodes.stream()
-                        .filter(node -> node.matches(selectors))
+                : selectors.stream()
+                        .flatMap(selector -> nodesMatching(selector).stream())
                         .flatMap(node -> node.prefixes().stream())
+                        .distinct()
                         .toList();
+    }
+
+    private List<TrafficSourceOrDestination> nodesMatching(PolicySelector selector) {
+        return nodesBySelector.computeIfAbsent(
+                selector,
+                key -> nodes.stream().filter(node -> node.matches(key)).toList());
     }
 
     private List<Prefix> resolveSources(List<PolicySelector> from) {

@@ -4,6 +4,7 @@ import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressRanges;
 import io.wgfabric.api.net.PortRange;
@@ -54,6 +55,17 @@ final class ConnectionExplainer {
      * @param node the node itself, or the one that forwards to it
      */
     private record Party(String text, Location location, Member node, TrafficSourceOrDestination attributes) {
+        boolean isAgent() {
+            return location == Location.GATEWAY || (location == Location.NODE && !node.isDevice());
+        }
+
+        /** A device can use only its gateway as an exit node, and a manager only itself. */
+        boolean canUseExitNode(Member exit) {
+            return node.isDevice()
+                    ? exit.id().equals(node.gateway())
+                    : node.role() != NodeRole.MGMT || exit.equals(node);
+        }
+
         boolean matches(List<PolicySelector> selectors) {
             // An approved subnet is not part of the internet, even if it has public addresses.
             return selectors.stream()
@@ -90,9 +102,7 @@ final class ConnectionExplainer {
     }
 
     private PolicyExplanation explain(Party source, Party target, PortRange ports) {
-        boolean entersOverlayAtRouter = source.location() == Location.SUBNET
-                && target.location() == Location.NODE
-                && !target.node().isDevice();
+        boolean entersOverlayAtRouter = source.location() == Location.SUBNET && target.isAgent();
         if (source.node().equals(target.node()) && !entersOverlayAtRouter) {
             return allowed("the traffic does not cross the overlay, so only the routes and firewall of "
                     + source.node().name() + " apply");
@@ -139,10 +149,8 @@ final class ConnectionExplainer {
     private List<PortRange> servicePorts(Party source, Party target) {
         boolean toGateway = target.location() == Location.GATEWAY;
         List<PortRange> ports = new ArrayList<>(toGateway ? GATEWAY_DNS : List.of());
-        boolean toAgent = toGateway
-                || (target.location() == Location.NODE && !target.node().isDevice());
         if (source.location() == Location.NODE
-                && toAgent
+                && target.isAgent()
                 && netmap.clusterServices()
                         .allows(
                                 source.attributes().prefixes().get(0),
@@ -201,7 +209,10 @@ final class ConnectionExplainer {
     /** Returns an exit node that serves the destination. Managers do not know which one a node has selected. */
     private Member exitNode(String text, Prefix destination, Party source) throws UnreachableException {
         List<Member> exits =
-                routers(route -> route.length() == 0 && (destination.length() == 0 || route.contains(destination)));
+                routers(route -> route.length() == 0 && (destination.length() == 0 || route.contains(destination)))
+                        .stream()
+                        .filter(source::canUseExitNode)
+                        .toList();
         if (exits.isEmpty()) {
             throw new UnreachableException("no approved subnet route or exit node leads to " + text);
         }

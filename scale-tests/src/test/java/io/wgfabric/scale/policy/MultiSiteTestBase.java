@@ -94,7 +94,7 @@ abstract class MultiSiteTestBase extends NamespaceTestBase {
         host.sh("sysctl -w net.ipv4.ip_forward=$1 net.ipv6.conf.all.forwarding=$1", enabled ? 1 : 0);
     }
 
-    private Party addLan(NamespaceTestHost node, String name, String link, String v4, String v6) {
+    final Party addLan(NamespaceTestHost node, String name, String link, String v4, String v6) {
         Party lan = new Party(network.addBehind(node, name, v4), node, Address.parse(v4), Address.parse(v6));
         Party own = lan.lanRouter();
         node.sh("""

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.netns.NamespaceTestHost;
@@ -53,6 +54,39 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
         flows.request(open(stranger, stranger.lanRouter(), PORTS));
     }
 
+    @Order(2)
+    @Test
+    void uplinkIsNotTrustedForItsName() {
+        Party bridged = addLan(peer.node(), "bridged", "virbr1", "192.168.4.2", "fd00:44::2");
+        peer.host().sh("ip route add default via $1 metric 9999", bridged.v4());
+        setPolicy("{from: ['tag:peer'], to: ['tag:router']}");
+        open(bridged, peer, PORTS);
+        flows.request(open(bridged, bridged.lanRouter(), PORTS));
+    }
+
+    @Order(2)
+    @Test
+    void nodeReachesItsOwnPublishedPortOnAnyInterface() {
+        peer.host().nft("""
+                table ip publish {
+                  chain own { type nat hook output priority -100; tcp dport 7801 dnat to %s; }
+                }
+                """.formatted(stranger.v4()));
+        assertTrue(peer.host().isConnectionRefused(peer.v4(), 7801));
+    }
+
+    @Order(2)
+    @Test
+    void icmpErrorsFromASiteReachItsRouter() {
+        setPolicy("{from: [%s], to: ['tag:router'], ports: [udp/7802]}".formatted(site.v4()));
+        String onInput = "table inet errors { chain input { type filter hook input priority 0; %s; }; }";
+        site.host().nft(onInput.formatted("udp sport 7802 reject"));
+        router.host().nft(onInput.formatted("ip saddr " + site.v4() + " icmp type destination-unreachable counter"));
+        flows.request(List.of(flows.open(site.host(), site.v4(), router.host(), router.v4(), "udp/7802")));
+        flows.push(List.of());
+        await("an ICMP error", () -> router.host().countedPackets("errors") > 0);
+    }
+
     @Order(3)
     @Test
     void lanHostCannotForgeOverlayOrSiteAddresses() {
@@ -85,6 +119,42 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
 
         String status = node(gateway).runCli("peer", "status");
         assertTrue(status.contains("tcp/7800 from " + peer.v4() + " to " + office.v4()), status);
+    }
+
+    @Order(5)
+    @Test
+    void explainAppliesPolicyBetweenSiteAndSharedGatewayAddress() {
+        setPolicy("{from: [%s], to: ['tag:gateway'], ports: [tcp/81]}".formatted(office.v4()));
+        Address shared = Address.parse(cluster.restClient()
+                .get("/v1/gateways")
+                .at("/shared/addresses/0")
+                .asString());
+        for (int port : new int[] {81, 82}) {
+            assertEquals(port == 81, office.host().isConnectionRefused(shared, port));
+            assertEquals(port == 81, explainAllows(office.v4(), shared, port));
+        }
+    }
+
+    @Order(5)
+    @Test
+    void explainConsidersOnlyExitNodesThatTheSourceCanUse() {
+        FabricNode exit = addPeer("exit");
+        advertiseAndApprove(exit, "0.0.0.0/0");
+        assertTrue(explainAllows(phone.v4(), internet.v4(), 81));
+        try {
+            change("node", "routes", "gateway", "--approve", OFFICE_SUBNETS);
+            for (Party source : List.of(phone, Party.of(cluster.manager()))) {
+                assertFalse(source.host().isConnectionRefused(internet.v4(), 81));
+                assertFalse(explainAllows(source.v4(), internet.v4(), 81));
+            }
+        } finally {
+            approveRoutes(exit, "none");
+            approveRoutes(node(gateway), "0.0.0.0/0,::/0," + OFFICE_SUBNETS);
+        }
+    }
+
+    private boolean explainAllows(Address from, Address to, int port) {
+        return policyAllows("/v1/policy/explain?from=%s&to=%s&port=tcp/%d".formatted(from, to, port));
     }
 
     @Order(6)
