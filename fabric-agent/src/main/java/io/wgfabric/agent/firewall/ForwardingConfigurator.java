@@ -169,7 +169,7 @@ public final class ForwardingConfigurator {
     }
 
     private void enable(Config config, Map<Boolean, Set<String>> owned) throws IOException {
-        String error = firewall.apply(TABLE, renderRules(config, owned));
+        String error = firewall.apply(TABLE, renderRules(owned));
         if (!error.isEmpty()) {
             warn("Subnet routes are disabled, and so is relaying of IPv6 before Linux 6.17: " + error);
         }
@@ -190,7 +190,7 @@ public final class ForwardingConfigurator {
         }
     }
 
-    private String renderRules(Config config, Map<Boolean, Set<String>> owned) {
+    private String renderRules(Map<Boolean, Set<String>> owned) {
         String overlay = set(quoted(interfaces));
         NftablesTable table = new NftablesTable();
         Chain forward = table.hook("forward", 0)
