@@ -9,6 +9,8 @@ import io.wgfabric.agent.firewall.HostInterfaces;
 import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.firewall.PacketFilter;
+import io.wgfabric.agent.firewall.PacketFilterConfigFactory;
+import io.wgfabric.agent.firewall.PacketFilterStatus;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Prefix;

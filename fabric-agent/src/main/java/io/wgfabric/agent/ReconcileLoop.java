@@ -3,6 +3,7 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.ChangedPeerTracker.PeerSubset;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.firewall.DropReason;
+import io.wgfabric.agent.firewall.PacketFilterStatus;
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PeerPathChangeNotifier;

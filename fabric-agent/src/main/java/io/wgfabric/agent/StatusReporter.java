@@ -2,6 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.agent.firewall.PacketFilterStatus;
 import io.wgfabric.agent.metrics.PeerStatusSampler;
 import io.wgfabric.agent.routing.SubnetReachabilityChecker;
 import io.wgfabric.api.CommandRejection.Reason;

@@ -31,8 +31,10 @@ class LockedManagerDiskTest extends ClusterTestBase {
     private Path copyDisk(String manager) throws IOException {
         Path source = cluster.dataDirectory(manager);
         Path copy = Files.createTempDirectory(root, "copy");
-        try (Stream<Path> files = Stream.concat(Files.list(source), Files.list(DataDirectory.nodeDirectory(source)))) {
-            for (Path file : files.filter(path -> !path.toString().matches(".*\\.(sock|new)"))
+        try (Stream<Path> top = Files.list(source);
+                Stream<Path> node = Files.list(DataDirectory.nodeDirectory(source))) {
+            for (Path file : Stream.concat(top, node)
+                    .filter(path -> !path.toString().matches(".*\\.(sock|new)"))
                     .toList()) {
                 Files.copy(file, copy.resolve(source.relativize(file)));
             }

@@ -64,7 +64,14 @@ public record StatusResponse(
      * @param supports the highest feature level that its software supports
      * @param tunnel whether it runs WireGuard; absent in the response of an older manager
      */
-    public record ManagerInfo(NodeId id, NodeName name, String role, String api, String status, int supports, @Nullable Boolean tunnel) {}
+    public record ManagerInfo(
+            NodeId id,
+            NodeName name,
+            String role,
+            String api,
+            String status,
+            int supports,
+            @Nullable Boolean tunnel) {}
 
     /** The Raft status of the responding manager. */
     public record RaftInfo(String role, long term, long committed, long applied) {}

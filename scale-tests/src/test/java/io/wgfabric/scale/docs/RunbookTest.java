@@ -16,9 +16,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.api.TestFactory;
 
 /**
  * Runs every documentation page that has a transcript on its own new hosts. Each command's output must match the page.
@@ -42,7 +42,7 @@ final class RunbookTest {
 
     private static List<Path> transcripts(Stream<Path> files) throws IOException {
         List<Path> pages = new ArrayList<>();
-        for (Path file : files.filter(RunbookTest::isSelected).toList()) {
+        for (Path file : files.filter(path -> path.toString().endsWith(".md")).toList()) {
             if (!MarkdownCommandParser.read(file).entries().isEmpty()) {
                 pages.add(file);
             }
@@ -50,25 +50,26 @@ final class RunbookTest {
         return pages;
     }
 
-    private static boolean isSelected(Path file) {
-        return SELECTED_PAGE.isEmpty() ? file.toString().endsWith(".md") : file.endsWith(SELECTED_PAGE + ".md");
-    }
-
     @Tag("runbook")
-    @ParameterizedTest
-    @MethodSource("pages")
-    void commandOutputMatchesPage(Path page) throws IOException {
-        runPage(page);
+    @TestFactory
+    Stream<DynamicTest> commandOutputMatchesPage() throws IOException {
+        return selected(pages());
     }
 
     @Tag("drills")
-    @ParameterizedTest
-    @MethodSource("drills")
-    void commandOutputMatchesDrill(Path drill) throws IOException {
-        runPage(drill);
+    @TestFactory
+    Stream<DynamicTest> commandOutputMatchesDrill() throws IOException {
+        return selected(drills());
+    }
+
+    private Stream<DynamicTest> selected(List<Path> pages) {
+        return pages.stream()
+                .filter(page -> SELECTED_PAGE.isEmpty() || page.endsWith(SELECTED_PAGE + ".md"))
+                .map(page -> DynamicTest.dynamicTest(page.toString(), () -> runPage(page)));
     }
 
     private void runPage(Path page) throws IOException {
+        updatedEntries.clear();
         MarkdownCommandParser document = MarkdownCommandParser.read(page);
         assertEquals(List.of(), document.orphanedLines(), "indented lines that are not part of any command");
         List<String> failures = new ArrayList<>();

@@ -94,9 +94,8 @@ final class FlowEndpointMain {
         }
         SocketChannel channel = track(SocketChannel.open().bind(source));
         clients.put(id, message -> {
-            if (channel.isConnected() || channel.isConnectionPending()
-                    ? channel.finishConnect()
-                    : channel.connect(target)) {
+            boolean started = channel.isConnected() || channel.isConnectionPending();
+            if (started ? channel.finishConnect() : channel.connect(target)) {
                 register(channel, SelectionKey.OP_READ);
                 channel.write(message);
             }

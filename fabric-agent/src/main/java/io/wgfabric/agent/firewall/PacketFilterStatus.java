@@ -1,4 +1,4 @@
-package io.wgfabric.agent;
+package io.wgfabric.agent.firewall;
 
 import io.wgfabric.api.net.Prefix;
 import java.util.List;
@@ -10,6 +10,6 @@ import java.util.List;
  * @param blocksTunnel whether the tunnel must stay down, because the access policy cannot be enforced
  * @param exitSubnets the public subnets of this host, which it does not serve as an exit node; empty on other nodes
  */
-record PacketFilterStatus(String error, boolean blocksTunnel, List<Prefix> exitSubnets) {
-    static final PacketFilterStatus ACTIVE = new PacketFilterStatus("", false, List.of());
+public record PacketFilterStatus(String error, boolean blocksTunnel, List<Prefix> exitSubnets) {
+    public static final PacketFilterStatus ACTIVE = new PacketFilterStatus("", false, List.of());
 }

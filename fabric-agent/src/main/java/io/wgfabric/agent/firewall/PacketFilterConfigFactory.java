@@ -1,7 +1,5 @@
-package io.wgfabric.agent;
+package io.wgfabric.agent.firewall;
 
-import io.wgfabric.agent.firewall.ForwardingConfigurator;
-import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
@@ -13,10 +11,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Derives a node's packet filter configuration from the netmap. Has no side effects. */
-final class PacketFilterConfigFactory {
+public final class PacketFilterConfigFactory {
     private PacketFilterConfigFactory() {}
 
-    static PacketFilter.Config of(Netmap netmap, Member self, ForwardingConfigurator.Config forwarding) {
+    public static PacketFilter.Config of(Netmap netmap, Member self, ForwardingConfigurator.Config forwarding) {
         GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
         List<Prefix> own = prefixes(self.addresses());
         List<Prefix> shared = gateways == null ? List.of() : prefixes(gateways.addresses());
