@@ -104,6 +104,7 @@ class DoctorCommandTest extends ClusterTestBase {
         assertEquals(List.of(), findings("m1", "policy", "web", "db"));
         Path policy = Files.writeString(
                 root.resolve("policy.yaml"), "rules: [{from: ['node:web'], to: ['node:db'], ports: [tcp/5432]}]");
+        runOn("m1", 0, "node", "approve", "web", "db");
         runOn("m1", 0, "policy", "set", policy.toString());
 
         assertLinesMatch(

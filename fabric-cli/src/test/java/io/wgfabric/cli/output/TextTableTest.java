@@ -90,7 +90,7 @@ class TextTableTest extends ClusterTestBase {
         assertExitCode(0, run("token create --role peer"));
 
         assertTrue(run("status -o wide").out().contains("SUPPORTS\n"));
-        assertTrue(run("token list -o wide").out().contains("APPROVAL\n"));
+        assertTrue(run("token list -o wide").out().contains("APPROVAL"));
         assertTrue(run("audit -o wide").out().contains("MANAGER\n"));
         assertTrue(run("node list -o wide").out().contains("RECEIVED/SENT\n"));
         for (String command : List.of("ipam list", "key list", "operator list", "mesh show")) {

@@ -127,6 +127,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
         FabricNode vault = addPeer("vault");
         awaitOutput(nodes.values(), "getent ahostsv4 vault.fabric.internal", vault.v4());
         // Names are checked in order, so the agents have decided on the first once they publish the second.
+        cluster.runCliJson("node", "approve", "vault");
         cluster.runCliJson("dns", "add", "safe", "CNAME", "vault");
         awaitOutput(nodes.values(), "getent ahostsv4 safe", vault.v4());
         assertVaultIsNotShadowed();
