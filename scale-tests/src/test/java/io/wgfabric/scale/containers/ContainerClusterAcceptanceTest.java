@@ -55,7 +55,7 @@ final class ContainerClusterAcceptanceTest {
         cluster.close();
         assertEquals(List.of(), cluster.leakedResources());
         assertTrue(
-                TestFileUtils.read(cluster.logDirectory().resolve("p3.log"), 0).contains("usage limit"),
+                TestFileUtils.read(cluster.logDirectory().resolve("x1.log"), 0).contains("usage limit"),
                 "log of the rejected peer must be retained");
     }
 
