@@ -49,7 +49,8 @@ final class HostDnsProbe {
     /** @param ignored the name's own overlay addresses, which a local DNS cache may have read from the hosts file */
     Result lookUp(String name, List<Address> ignored) {
         Result result = config.queriesSingleLabels() ? lookUp(name, ".", ignored) : Result.NOT_FOUND;
-        result = result == Result.FAILED ? Result.PRESUMED_NOT_FOUND : result;
+        // Presume nothing if the host uses only servers that the agent cannot query.
+        result = result == Result.FAILED && !config.servers().isEmpty() ? Result.PRESUMED_NOT_FOUND : result;
         for (String domain : config.searchDomains()) {
             if (result != Result.FOUND) {
                 result = Collections.max(List.of(result, lookUp(name, "." + domain + ".", ignored)));

@@ -20,14 +20,13 @@ record HostResolverConfig(List<Endpoint> servers, List<String> searchDomains, bo
 
     /** Parses resolv.conf. The domain of the host name counts as a search domain, because it is the default one. */
     static HostResolverConfig parse(String resolvConf, String hostname) {
-        List<Endpoint> servers = new ArrayList<>();
+        List<String> servers = new ArrayList<>();
         List<String> domains = new ArrayList<>();
         for (String line : resolvConf.toLowerCase(Locale.ROOT).lines().toList()) {
             List<String> words = List.of(line.split("[#;]", 2)[0].strip().split("\\s+", -1));
             List<String> values = words.subList(1, words.size());
             switch (words.get(0)) {
-                case "nameserver" ->
-                    values.stream().flatMap(HostResolverConfig::parseServer).forEach(servers::add);
+                case "nameserver" -> servers.addAll(values);
                 case "search", "domain" -> domains.addAll(values);
                 default -> {}
             }
@@ -36,7 +35,7 @@ record HostResolverConfig(List<Endpoint> servers, List<String> searchDomains, bo
             domains.add(hostname.substring(hostname.indexOf('.') + 1));
         }
         return new HostResolverConfig(
-                servers,
+                servers.stream().flatMap(HostResolverConfig::parseServer).toList(),
                 domains.stream()
                         .map(domain -> domain.replaceFirst("\\.$", ""))
                         .filter(domain -> !domain.isEmpty() && !isOverlayDomain(domain))

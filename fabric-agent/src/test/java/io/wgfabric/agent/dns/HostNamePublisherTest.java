@@ -155,6 +155,12 @@ class HostNamePublisherTest {
     }
 
     @Test
+    void doesNotPresumeNameIsFreeWithoutAUsableServer() {
+        HostDnsProbe probe = new HostDnsProbe(HostResolverConfig.parse("nameserver fe80::1%eth0", "laptop"));
+        assertEquals(HostDnsProbe.Result.FAILED, probe.lookUp("vault", List.of()));
+    }
+
+    @Test
     void doesNotModifySharedHostsFile() throws IOException {
         new HostNamePublisher(new HostsFile(file, "wgf0", true)).publish(netmap(null, 1), host);
         assertEquals(ORIGINAL, Files.readString(file));
