@@ -148,9 +148,9 @@ public final class ForwardingConfigurator {
             sysctls.disable(ForwardingSysctls.ALL);
         }
         String prefix = family(v4) + "/";
-        Set<String> owned = saved.stream()
-                .filter(entry -> entry.startsWith(prefix))
-                .map(entry -> entry.substring(prefix.length()))
+        // The service user can edit the saved names, and root reads them, so they must not become paths.
+        Set<String> owned = Stream.concat(sysctls.interfaces().stream(), Stream.of(ForwardingSysctls.ALL))
+                .filter(name -> saved.contains(prefix + name))
                 .collect(Collectors.toSet());
         if (sysctls.isHostRouter(owned, host)) {
             return Set.of();

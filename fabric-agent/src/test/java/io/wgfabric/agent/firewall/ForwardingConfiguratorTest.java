@@ -134,6 +134,14 @@ class ForwardingConfiguratorTest {
         }
 
         @Test
+        void revertsOnlySysctlsOfExistingInterfaces() throws IOException {
+            write("other/conf/file", 1);
+            store.save(Set.of("ipv4/" + tempDir.resolve("other/conf/file")));
+
+            assertEquals(Set.of("other/file"), apply(Config.NONE));
+        }
+
+        @Test
         void yieldsToProgramThatEnablesForwardingLater() throws IOException {
             apply(ROUTER);
             write("ipv4/conf/all", 1);

@@ -8,6 +8,7 @@ import io.wgfabric.manager.oidc.OpenIdClient;
 import io.wgfabric.manager.oidc.SignInRejectedException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -110,9 +111,15 @@ public record OperatorCredentialFile(
         return new OperatorCredentialFile(cluster, addresses, authority, credential, signIn);
     }
 
-    /** Writes the file atomically with owner-only permissions, following symbolic links. */
+    /**
+     * Writes the file atomically with owner-only permissions. A symbolic link is followed only in the caller's own
+     * directory, so that the service user cannot redirect a write by root.
+     */
     public void write(Path file) throws IOException {
-        cipherFor(file).write(file.toRealPath(), Json.mapper().writeValueAsBytes(this));
+        String directoryOwner =
+                Files.getOwner(file.toAbsolutePath().resolveSibling(".")).getName();
+        Path target = directoryOwner.equals(System.getProperty("user.name")) ? file.toRealPath() : file;
+        cipherFor(file).write(target, Json.mapper().writeValueAsBytes(this));
     }
 
     @Override
