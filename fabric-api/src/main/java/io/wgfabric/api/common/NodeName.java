@@ -55,7 +55,8 @@ public record NodeName(String text) implements Comparable<NodeName> {
      */
     public static TemplatedMessage unapprovedError(Collection<NodeName> names) {
         return TemplatedMessage.of(
-                "a name that a node chose for itself must be approved first; check each node with"
+                "a name that a node chose for itself must be approved first (an ephemeral node needs"
+                        + " 'fabric token create --name' instead); check each node with"
                         + " 'fabric node show', then remove it or run: fabric node approve %s",
                 names.stream().sorted().limit(20).map(NodeName::text).collect(Collectors.joining(" ")));
     }
