@@ -155,6 +155,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
     @Order(3)
     @Test
     void resolvesManyRecordsWithAndWithoutManagers() {
+        cluster.runCliJson("node", "approve", "db");
         IntStream.range(0, RECORDS)
                 .forEach(n -> cluster.restClient()
                         .sendWithRetry("POST", "/v1/dns/records", Map.of("name", "r" + n, "target", "db")));
