@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The memory and CPU usage of a process, as reported by proc(5).
@@ -15,7 +16,7 @@ import java.util.regex.Pattern;
  * @param residentKib the resident set size in KiB, including shared file mappings
  * @param anonymousKib the anonymous part of the resident set: heap, stacks, compiled code and modified pages of mapped
  *     files
- * @param cpu the CPU time since the process started, with 10 ms resolution
+ * @param cpu the CPU time of the process and of its exited children, with 10 ms resolution
  */
 public record ProcessResourceUsage(String name, long residentKib, long anonymousKib, Duration cpu) {
     /** A shell script that prints the {@code /proc} status and stat files of every process on a test machine. */
@@ -28,8 +29,8 @@ public record ProcessResourceUsage(String name, long residentKib, long anonymous
 
     private static final Pattern FIELD = Pattern.compile("(Name|Pid|VmRSS|RssAnon):\\s+(\\S+).*");
 
-    /** Matches a line of {@code /proc/PID/stat}. It captures the PID, name, and user and system CPU ticks. */
-    private static final Pattern STAT = Pattern.compile("(\\d+) \\((.*)\\) \\S(?: -?\\d+){10} (\\d+) (\\d+) .*");
+    /** Matches a line of {@code /proc/PID/stat}. It captures the PID, the name and the four CPU times. */
+    private static final Pattern STAT = Pattern.compile("(\\d+) \\((.*)\\) \\S(?: -?\\d+){10}((?: \\d+){4}) .*");
 
     /** The length of a clock tick. USER_HZ is 100 on every Linux platform that runs Java. */
     private static final long TICK_MILLIS = 10;
@@ -54,7 +55,9 @@ public record ProcessResourceUsage(String name, long residentKib, long anonymous
                 fields.put(field.group(1), field.group(2));
             } else if (stat.matches() && statusByPid.containsKey(stat.group(1))) {
                 Map<String, String> status = statusByPid.get(stat.group(1));
-                long ticks = Long.parseLong(stat.group(3)) + Long.parseLong(stat.group(4));
+                long ticks = Stream.of(stat.group(3).strip().split(" ", -1))
+                        .mapToLong(Long::parseLong)
+                        .sum();
                 usages.add(new ProcessResourceUsage(
                         stat.group(2),
                         Long.parseLong(status.getOrDefault("VmRSS", "0")),
