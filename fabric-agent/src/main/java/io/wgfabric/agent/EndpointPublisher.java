@@ -126,7 +126,7 @@ final class EndpointPublisher {
             return false;
         }
         List<Address> localAddresses = addresses == null
-                ? UnderlayAddressFinder.discover(identity.advertise(), client.managers(), isOverlay)
+                ? UnderlayAddressFinder.discover(identity.advertise(), client.nextHops(), isOverlay)
                 : addresses;
         addresses = localAddresses;
         discovery.retain(client.managers());

@@ -3,6 +3,7 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.agent.client.ProxySettings;
 import io.wgfabric.agent.system.LogMessageThrottle;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.UdpPortAvailabilityChecker;
@@ -125,6 +126,7 @@ public final class JoinClient {
                                     : "remove it from the cluster with 'fabric node remove', and use --data to choose another directory"));
         }
         JoinToken token = parseToken(options);
+        ProxySettings proxies = ProxySettings.forRole(options.role());
         if (options.interfaceName() != null) {
             requireNoOverlap(token, attached, WireGuardBackendFactory.interfaceNames(options.interfaceName()));
             if (options.advertise() != null) {
@@ -138,7 +140,7 @@ public final class JoinClient {
             RequestId request = store.beginJoin(sha256(options.token()));
             recordedId = NodeJoinService.deriveRequestId(
                     request, store.pendingTlsKeys().getPublic());
-            JoinResponse response = requestJoin(store, options, token, request, onWait);
+            JoinResponse response = requestJoin(store, options, token, proxies, request, onWait);
             NodeId id = response.node().id();
             LOGGER.log(
                     Level.INFO,
@@ -207,6 +209,7 @@ public final class JoinClient {
             LocalNodeStore store,
             JoinOptions options,
             JoinToken token,
+            ProxySettings proxies,
             RequestId request,
             @Nullable Consumer<String> onWait)
             throws IOException {
@@ -215,11 +218,11 @@ public final class JoinClient {
         List<String> managers = Stream.concat(options.managers().stream(), token.managers().stream())
                 .distinct()
                 .toList();
-        ControlPlaneClient client = new ControlPlaneClient(TlsContexts.context(trust), managers, null);
+        ControlPlaneClient client = new ControlPlaneClient(TlsContexts.context(trust), proxies, managers, null);
         KeyPair tls = store.pendingTlsKeys();
         List<Address> addresses = UnderlayAddressFinder.discover(
                 options.advertise(),
-                managers,
+                client.nextHops(),
                 address -> token.pools().stream().anyMatch(pool -> pool.contains(address)));
         var endpoints = new NodeEndpoints(addresses, options.mainPort(), options.sparePort());
         var join = new JoinRequest(
@@ -260,7 +263,8 @@ public final class JoinClient {
                     throw e;
                 }
                 if (backoff == null || backoff.isDue(System.nanoTime())) {
-                    onWait.accept("Waiting for a manager at " + String.join(", ", client.managers())
+                    String proxyError = e.isProxyFailure() ? " (" + e.getMessage() + ")" : "";
+                    onWait.accept("Waiting for a manager at " + String.join(", ", client.managers()) + proxyError
                             + "; if the managers have moved, rerun this command with --manager HOST");
                 }
                 backoff = backoff == null ? new LogMessageThrottle(System.nanoTime()) : backoff;

@@ -2,6 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.HttpClientPool;
+import io.wgfabric.agent.client.ProxySettings;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
@@ -41,7 +42,9 @@ public final class NodeClientFactory {
     public static ControlPlaneClient of(LocalNodeStore store, List<String> managers) throws IOException {
         ReloadableKeyManager keyManager = keyManager(store.identityStore());
         ClusterTrustManager trust = trustManager(store.identityStore());
-        return new ControlPlaneClient(new HttpClientPool(() -> TlsContexts.context(keyManager, trust)), managers, null);
+        ProxySettings proxies = ProxySettings.forRole(store.identity().role());
+        return new ControlPlaneClient(
+                new HttpClientPool(() -> TlsContexts.context(keyManager, trust), proxies), managers, null);
     }
 
     /** Returns a TLS context that presents the node's current certificate and trusts the cluster's managers. */

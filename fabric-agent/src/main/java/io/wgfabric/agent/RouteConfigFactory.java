@@ -1,5 +1,6 @@
 package io.wgfabric.agent;
 
+import io.wgfabric.agent.client.ProxySettings;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeId;
@@ -27,20 +28,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds this host's policy routing configuration. Traffic to managers stays on the underlay, so that the agent can
+ * Builds this host's policy routing configuration. Traffic to managers and their proxy stays on the underlay, so that the agent can
  * reach them while the overlay or the exit node is down. Only {@link #resolve} may be called from another thread.
  */
 final class RouteConfigFactory {
     private static final Logger LOGGER = System.getLogger(RouteConfigFactory.class.getName());
 
     private final LocalNodeStore store;
+    private final ProxySettings proxies;
     private final Map<String, Set<Endpoint>> resolved = new ConcurrentHashMap<>();
 
     private @Nullable NodeId exitNode;
     private String lastWarning = "";
 
-    RouteConfigFactory(LocalNodeStore store) {
+    RouteConfigFactory(LocalNodeStore store) throws IOException {
         this.store = store;
+        proxies = ProxySettings.forRole(store.identity().role());
     }
 
     /** Returns the exit node to use, or null for none. Keeps the previous value if the setting cannot be read. */
@@ -93,10 +96,14 @@ final class RouteConfigFactory {
                 self.endpoints().port(InterfaceSlot.MAIN), self.endpoints().port(InterfaceSlot.SPARE));
     }
 
-    /** Returns the API endpoints of all known managers. They come from the given addresses and from the netmap. */
+    private List<String> nextHops(Collection<String> managers) {
+        return managers.stream().map(proxies::nextHop).distinct().toList();
+    }
+
+    /** Returns the endpoints of the given managers or their proxy, and those of the managers in the netmap. */
     private Set<Endpoint> managerEndpoints(Netmap netmap, Member self, Collection<String> managers) {
         Set<Endpoint> endpoints = new TreeSet<>();
-        for (String manager : managers) {
+        for (String manager : nextHops(managers)) {
             endpoints.addAll(parseLiteral(manager).map(Set::of).orElse(resolved.getOrDefault(manager, Set.of())));
         }
         for (Member member : netmap.members()) {
@@ -110,10 +117,11 @@ final class RouteConfigFactory {
         return endpoints;
     }
 
-    /** Resolves the managers' host names. Blocks; a name that fails to resolve keeps its previous addresses. */
+    /** Resolves the names of the managers or their proxy. Blocks; a name that fails to resolve keeps its previous addresses. */
     void resolve(Collection<String> managers) {
-        resolved.keySet().retainAll(managers);
-        for (String manager : managers) {
+        List<String> nextHops = nextHops(managers);
+        resolved.keySet().retainAll(nextHops);
+        for (String manager : nextHops) {
             if (parseLiteral(manager).isEmpty()) {
                 try {
                     Set<Endpoint> endpoints = new TreeSet<>();

@@ -5,7 +5,6 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
-import java.net.ProxySelector;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.cert.CertificateFactory;
@@ -35,7 +34,7 @@ public final class StartupClassPreloader extends Thread {
                 SSLContext tls = SSLContext.getInstance("TLSv1.3");
                 tls.init(null, new TrustManager[0], null);
                 tls.createSSLEngine();
-                ProxySelector.getDefault();
+
                 JsonRecordCodec.warmUp(JoinRequest.class);
                 JsonRecordCodec.warmUp(JoinResponse.class);
             }

@@ -1,5 +1,6 @@
 package io.wgfabric.manager;
 
+import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejectedException;
@@ -24,8 +25,10 @@ import io.wgfabric.manager.storage.HostPort;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.net.Proxy;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
@@ -150,7 +153,31 @@ final class ClusterDiscovery {
         }
     }
 
+    /** Connects to the first address of the member that completes a TLS handshake. */
     private static HttpsURLConnection connect(HostPort member) throws IOException {
+        IOException failure = new IOException(member + " is not responding: check that it is running");
+        try {
+            List<InetAddress> addresses = UnderlayAddressFinder.connectableAddresses(member.host());
+            for (InetAddress address : addresses) {
+                // The JDK connects a name to its first address.
+                HttpsURLConnection connection = newConnection(
+                        address.equals(addresses.get(0))
+                                ? member
+                                : new HostPort(address.getHostAddress(), member.port()));
+                try {
+                    connection.connect();
+                    return connection;
+                } catch (IOException e) {
+                    failure.addSuppressed(e);
+                }
+            }
+        } catch (UnknownHostException e) {
+            failure.addSuppressed(e);
+        }
+        throw failure;
+    }
+
+    private static HttpsURLConnection newConnection(HostPort member) throws IOException {
         HttpsURLConnection connection = (HttpsURLConnection)
                 URI.create("https://" + member + PATH).toURL().openConnection(Proxy.NO_PROXY);
         try {

@@ -494,7 +494,12 @@ public final class EmbeddedManager implements AutoCloseable {
 
         private static boolean isLocal(HostPort member) {
             try {
-                return NetworkInterface.getByInetAddress(InetAddress.getByName(member.host())) != null;
+                for (InetAddress address : InetAddress.getAllByName(member.host())) {
+                    if (NetworkInterface.getByInetAddress(address) != null) {
+                        return true;
+                    }
+                }
+                return false;
             } catch (IOException e) {
                 return false;
             }

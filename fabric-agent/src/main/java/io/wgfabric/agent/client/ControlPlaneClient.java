@@ -6,7 +6,6 @@ import io.wgfabric.core.wire.Heartbeat;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -51,7 +50,7 @@ public final class ControlPlaneClient {
     private static final int MAX_RESPONSE_BYTES = 64 << 20;
 
     private final ManagerAddressList managers;
-    private volatile HttpClientPool clients;
+    private final HttpClientPool clients;
 
     private volatile @Nullable Long slowSince;
 
@@ -64,13 +63,17 @@ public final class ControlPlaneClient {
     private final AtomicInteger secondaryFailures = new AtomicInteger();
 
     /**
-     * Creates a client that tries the given managers in order.
+     * Creates a client that tries the given managers in order, through the proxy that the environment names.
      *
      * @param managers at least one {@code HOST:PORT}
      * @param bearer an operator credential, or null if the client presents a certificate or needs no credential
      */
     public ControlPlaneClient(SSLContext tls, List<String> managers, @Nullable String bearer) {
-        this(new HttpClientPool(() -> tls), managers, bearer);
+        this(tls, ProxySettings.fromEnvironment(), managers, bearer);
+    }
+
+    public ControlPlaneClient(SSLContext tls, ProxySettings proxies, List<String> managers, @Nullable String bearer) {
+        this(new HttpClientPool(() -> tls, proxies), managers, bearer);
     }
 
     public ControlPlaneClient(HttpClientPool clients, List<String> managers, @Nullable String bearer) {
@@ -94,7 +97,11 @@ public final class ControlPlaneClient {
      * stream continues until it is closed.
      */
     public void setTls(SSLContext newTls) {
-        clients = new HttpClientPool(() -> newTls);
+        clients.setTls(newTls);
+    }
+
+    public ProxySettings proxies() {
+        return clients.proxies();
     }
 
     private boolean isSlow() {
@@ -124,8 +131,14 @@ public final class ControlPlaneClient {
         return managers.underlay();
     }
 
+    /** Returns the {@code HOST:PORT} to which this host connects for each manager: its proxy, or the manager. */
+    public List<String> nextHops() {
+        return managers().stream().map(proxies()::nextHop).distinct().toList();
+    }
+
     /** Sets the managers' overlay addresses, which are tried when no underlay address responds. */
     public void setOverlayAddresses(List<String> addresses) {
+        clients.setOverlayAddresses(addresses);
         managers.setOverlay(addresses);
     }
 
@@ -188,7 +201,7 @@ public final class ControlPlaneClient {
             boolean connectTimedOut = false;
             ControlPlaneException unreachable = null;
             for (String manager : managers.inOrder()) {
-                HttpClient client = clients.get(longTimeout);
+                ManagerHttpClient client = clients.get(longTimeout);
                 try {
                     T result = execute(client, manager, method, path, body, responseType, requestId, timeout);
                     managers.prefer(manager);
@@ -219,7 +232,7 @@ public final class ControlPlaneClient {
     }
 
     private <T> T execute(
-            HttpClient client,
+            ManagerHttpClient client,
             String manager,
             String method,
             String path,
@@ -227,13 +240,7 @@ public final class ControlPlaneClient {
             Class<T> responseType,
             String requestId,
             Duration timeout) {
-        RawResponse response;
-        try {
-            response = send(client, manager, request(manager, method, path, body, requestId, timeout));
-        } catch (ControlPlaneException e) {
-            clients.discardOnTimeout(client, e);
-            throw e;
-        }
+        RawResponse response = send(client, manager, request(manager, method, path, body, requestId, timeout));
         if (response.status() >= 400) {
             throw ControlPlaneException.fromResponse(manager, response.status(), response.body());
         }
@@ -270,7 +277,7 @@ public final class ControlPlaneClient {
             ControlPlaneException lastFailure = null;
             boolean connectTimedOut = false;
             for (String manager : managers.inOrder()) {
-                HttpClient client = clients.get(longTimeout);
+                ManagerHttpClient client = clients.get(longTimeout);
                 try {
                     String requestId = UUID.randomUUID().toString();
                     HttpRequest request = request(manager, path, requestId)
@@ -284,7 +291,7 @@ public final class ControlPlaneClient {
                     if (e.isRejection()) {
                         throw e;
                     }
-                    clients.discardOnTimeout(client, e);
+
                     lastFailure = e;
                     connectTimedOut |= HttpClientPool.isConnectTimeout(e);
                 }
@@ -326,7 +333,7 @@ public final class ControlPlaneClient {
                 .build();
     }
 
-    private RawResponse send(HttpClient client, String manager, HttpRequest request) {
+    private RawResponse send(ManagerHttpClient client, String manager, HttpRequest request) {
         try {
             HttpResponse<InputStream> response = client.send(request, BodyHandlers.ofInputStream());
             response.headers().firstValue(MANAGERS_HEADER).ifPresent(header -> advertisedManagers = header);
@@ -340,7 +347,8 @@ public final class ControlPlaneClient {
         }
     }
 
-    private static HttpResponse<InputStream> sendForStream(HttpClient client, String manager, HttpRequest request) {
+    private static HttpResponse<InputStream> sendForStream(
+            ManagerHttpClient client, String manager, HttpRequest request) {
         try {
             HttpResponse<InputStream> response = client.send(request, BodyHandlers.ofInputStream());
             if (response.statusCode() >= 400) {

@@ -90,6 +90,10 @@ public final class ControlPlaneException extends RuntimeException {
 
     /** Creates an exception for a manager that did not respond, with a message that suggests a fix. */
     static ControlPlaneException unreachable(String manager, IOException e) {
+        if (e instanceof ManagerHttpClient.ProxyException) {
+            String message = "cannot connect to manager " + manager + ": " + e.getMessage();
+            return new ControlPlaneException(UNREACHABLE, "unreachable", message, e);
+        }
         if (hasCause(e, SSLHandshakeException.class)
                 && (hasCause(e, EOFException.class) || rootMessage(e).equals(HANDSHAKE_TERMINATED))) {
             String message = "manager " + manager
@@ -110,7 +114,7 @@ public final class ControlPlaneException extends RuntimeException {
         return new ControlPlaneException(UNREACHABLE, NO_RESPONSE, message, e);
     }
 
-    private static boolean hasCause(Throwable thrown, Class<? extends Throwable> type) {
+    static boolean hasCause(Throwable thrown, Class<? extends Throwable> type) {
         for (Throwable t = thrown; t != null; t = t.getCause()) {
             if (type.isInstance(t)) {
                 return true;
@@ -168,6 +172,11 @@ public final class ControlPlaneException extends RuntimeException {
     /** Returns whether the request definitely had no effect. True if it was rejected or never sent. */
     public boolean hadNoEffect() {
         return isRejection() || status == TOO_MANY_REQUESTS || (status == UNREACHABLE && !slug.equals(NO_RESPONSE));
+    }
+
+    /** Returns whether no connection could be established through the HTTP proxy. The message says why. */
+    public boolean isProxyFailure() {
+        return hasCause(this, ManagerHttpClient.ProxyException.class);
     }
 
     /** Returns whether the same request may succeed once the managers have started or recovered. */

@@ -1,10 +1,11 @@
 package io.wgfabric.agent.client;
 
-import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -21,28 +22,41 @@ public final class HttpClientPool {
      */
     private static final Duration LONG_CONNECT_TIMEOUT = Duration.ofSeconds(8);
 
-    private final Supplier<SSLContext> tlsSupplier;
+    private final ProxySettings proxies;
+    private Supplier<SSLContext> tlsSupplier;
     private @Nullable SSLContext tls;
-    private @Nullable HttpClient shortTimeoutClient;
-    private @Nullable HttpClient longTimeoutClient;
+    private @Nullable ManagerHttpClient shortTimeoutClient;
+    private @Nullable ManagerHttpClient longTimeoutClient;
+    private volatile List<String> overlayAddresses = List.of();
 
     /** @param tlsSupplier called on the first request, so that TLS initialization does not delay the tunnel */
-    public HttpClientPool(Supplier<SSLContext> tlsSupplier) {
+    public HttpClientPool(Supplier<SSLContext> tlsSupplier, ProxySettings proxies) {
         this.tlsSupplier = tlsSupplier;
+        this.proxies = proxies;
     }
 
-    private HttpClient newClient(Duration connectTimeout) {
+    ProxySettings proxies() {
+        return proxies;
+    }
+
+    /** Sets the managers' overlay addresses ({@code HOST:PORT}), which a proxy cannot reach. */
+    void setOverlayAddresses(List<String> addresses) {
+        overlayAddresses = List.copyOf(addresses);
+    }
+
+    synchronized void setTls(SSLContext newTls) {
+        tlsSupplier = () -> newTls;
+        tls = null;
+        shortTimeoutClient = null;
+        longTimeoutClient = null;
+    }
+
+    private ManagerHttpClient newClient(Duration connectTimeout) {
         tls = tls == null ? tlsSupplier.get() : tls;
-        return HttpClient.newBuilder()
-                .sslContext(tls)
-                .version(HttpClient.Version.HTTP_2)
-                .connectTimeout(connectTimeout)
-                // These tasks never block on a manager and cost less than a handoff to another thread.
-                .executor(Runnable::run)
-                .build();
+        return new ManagerHttpClient(tls, connectTimeout, proxies, manager -> overlayAddresses.contains(manager));
     }
 
-    synchronized HttpClient get(boolean longTimeout) {
+    synchronized ManagerHttpClient get(boolean longTimeout) {
         if (!longTimeout) {
             shortTimeoutClient = shortTimeoutClient == null ? newClient(CONNECT_TIMEOUT) : shortTimeoutClient;
             return shortTimeoutClient;
@@ -53,23 +67,12 @@ public final class HttpClientPool {
 
     /** Discards all pooled connections. Otherwise the JDK would keep using a dead one for 15 minutes. */
     synchronized void discardAll() {
-        shortTimeoutClient = null;
-        longTimeoutClient = null;
-    }
-
-    /** Discards a client's connections if the failure was a response timeout. */
-    synchronized void discardOnTimeout(HttpClient client, ControlPlaneException failure) {
-        if (!(failure.getCause() instanceof HttpTimeoutException) || isConnectTimeout(failure)) {
-            return;
-        }
-        if (client == shortTimeoutClient) {
-            shortTimeoutClient = null;
-        } else if (client == longTimeoutClient) {
-            longTimeoutClient = null;
-        }
+        Stream.of(shortTimeoutClient, longTimeoutClient)
+                .filter(Objects::nonNull)
+                .forEach(ManagerHttpClient::discardConnections);
     }
 
     static boolean isConnectTimeout(ControlPlaneException failure) {
-        return failure.getCause() instanceof HttpConnectTimeoutException;
+        return ControlPlaneException.hasCause(failure, HttpConnectTimeoutException.class);
     }
 }

@@ -169,8 +169,8 @@ public final class ProcessRunner {
         environment.remove("WG_PROCESS_FOREGROUND");
         // Without a memory limit, the heap of wireguard-go grows to twice what a bulk transfer needs.
         environment.putIfAbsent("GOMEMLIMIT", GO_MEMORY_LIMIT);
-        // Do not leak a join token or passphrase to subprocesses, some of which run for years.
-        environment.keySet().removeIf(name -> name.startsWith("FABRIC_"));
+        // Do not leak a join token, passphrase or proxy password to subprocesses, some of which run for years.
+        environment.keySet().removeIf(name -> name.startsWith("FABRIC_") || name.equalsIgnoreCase("HTTPS_PROXY"));
         try {
             return builder.start();
         } catch (IOException e) {

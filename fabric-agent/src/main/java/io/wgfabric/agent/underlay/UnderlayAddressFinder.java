@@ -26,6 +26,8 @@ public final class UnderlayAddressFinder {
     /** The address to which Debian and Ubuntu map a host's own name in {@code /etc/hosts}. */
     private static final Address OWN_NAME_PLACEHOLDER = Address.parse("127.0.1.1");
 
+    private static final int MAX_ADDRESSES_PER_FAMILY = 8;
+
     private UnderlayAddressFinder() {}
 
     /**
@@ -33,7 +35,7 @@ public final class UnderlayAddressFinder {
      * source addresses used to reach the managers followed by the host's other global addresses.
      *
      * @param advertise a host name or address, or null
-     * @param managers {@code HOST:PORT} of each manager
+     * @param managers {@code HOST:PORT} of each manager, or of its proxy
      * @param isOverlay matches overlay addresses, which are omitted
      * @throws IOException if the advertised name cannot be resolved
      */
@@ -81,25 +83,50 @@ public final class UnderlayAddressFinder {
     private static Set<Address> localAddresses(List<String> managers) {
         Set<Address> addresses = new LinkedHashSet<>();
         for (String manager : managers) {
-            Address source = sourceAddressFor(manager);
-            if (source != null) {
-                addresses.add(source);
-            }
+            route(manager)
+                    .map(Route::source)
+                    .filter(source -> !source.isLoopbackAddress())
+                    .ifPresent(source -> addresses.add(Address.of(source)));
         }
         addresses.addAll(globalAddresses());
         return addresses;
     }
 
-    /** Returns the source address that the routing table selects for a manager. No packet is sent. */
-    private static @Nullable Address sourceAddressFor(String manager) {
-        int colon = manager.lastIndexOf(':');
-        try (DatagramSocket socket = new DatagramSocket()) {
-            socket.connect(new InetSocketAddress(hostOf(manager), Integer.parseInt(manager.substring(colon + 1))));
-            InetAddress local = socket.getLocalAddress();
-            return local.isAnyLocalAddress() || local.isLoopbackAddress() ? null : Address.of(local);
-        } catch (SocketException | IllegalArgumentException e) {
-            return null;
+    /** A destination, and the source address that the routing table selects for it. */
+    public record Route(InetAddress source, InetAddress destination) {}
+
+    /** Returns the route to the first address of {@code HOST:PORT} that has one. No packet is sent to the host. */
+    public static Optional<Route> route(String endpoint) {
+        try {
+            int port = Integer.parseInt(endpoint.substring(endpoint.lastIndexOf(':') + 1));
+            return connectableAddresses(hostOf(endpoint)).stream()
+                    .flatMap(address -> route(address, port).stream())
+                    .findFirst();
+        } catch (UnknownHostException | IllegalArgumentException e) {
+            return Optional.empty();
         }
+    }
+
+    private static Optional<Route> route(InetAddress destination, int port) {
+        try (DatagramSocket socket = new DatagramSocket()) {
+            socket.connect(new InetSocketAddress(destination, port));
+            InetAddress source = socket.getLocalAddress();
+            return source.isAnyLocalAddress() ? Optional.empty() : Optional.of(new Route(source, destination));
+        } catch (SocketException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Resolves a host to the addresses to try in turn. Each family is limited separately, so that both are tried. */
+    public static List<InetAddress> connectableAddresses(String host) throws UnknownHostException {
+        List<InetAddress> addresses = new ArrayList<>();
+        for (InetAddress address : InetAddress.getAllByName(host)) {
+            if (addresses.stream().filter(address.getClass()::isInstance).count() < MAX_ADDRESSES_PER_FAMILY
+                    && !addresses.contains(address)) {
+                addresses.add(address);
+            }
+        }
+        return addresses;
     }
 
     /** Returns the host of {@code HOST}, {@code HOST:PORT} or {@code [ADDRESS]:PORT}. */

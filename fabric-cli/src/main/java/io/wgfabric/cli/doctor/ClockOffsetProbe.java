@@ -1,11 +1,12 @@
 package io.wgfabric.cli.doctor;
 
+import io.wgfabric.agent.client.ManagerHttpClient;
+import io.wgfabric.agent.client.ProxySettings;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -25,15 +26,13 @@ import javax.net.ssl.X509ExtendedTrustManager;
 final class ClockOffsetProbe {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    private final HttpClient client;
+    private final ManagerHttpClient client;
     private final InstantSource clock;
 
-    ClockOffsetProbe(ClusterTrustManager trust, InstantSource clock) {
+    ClockOffsetProbe(ClusterTrustManager trust, ProxySettings proxies, InstantSource clock) {
         this.clock = clock;
-        client = HttpClient.newBuilder()
-                .sslContext(TlsContexts.context(new ExpiryIgnoringTrustManager(trust)))
-                .connectTimeout(TIMEOUT)
-                .build();
+        client = new ManagerHttpClient(
+                TlsContexts.context(new ExpiryIgnoringTrustManager(trust)), TIMEOUT, proxies, manager -> false);
     }
 
     /**
@@ -44,8 +43,10 @@ final class ClockOffsetProbe {
         HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + manager + "/healthz"))
                 .timeout(TIMEOUT)
                 .build();
-        Instant sentAt = clock.instant();
         try {
+            // The first request may wait for dead addresses, which would distort the measurement.
+            client.send(request, BodyHandlers.discarding());
+            Instant sentAt = clock.instant();
             HttpResponse<Void> response = client.send(request, BodyHandlers.discarding());
             Instant receivedAt = clock.instant();
             return response.headers().firstValue("Date").map(header -> offset(header, sentAt, receivedAt));

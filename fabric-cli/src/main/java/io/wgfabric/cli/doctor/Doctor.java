@@ -4,6 +4,8 @@ import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.agent.client.ProxySettings;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
 import io.wgfabric.cli.doctor.NodeHealthChecks.InterfaceState;
@@ -14,6 +16,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.server.ConnectivityProbe;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.manager.server.ManagerApiClientFactory.ClientWithTrust;
@@ -83,7 +86,7 @@ final class Doctor {
             if (connection != null) {
                 checkManagers(installation, connection);
             }
-        } catch (IOException | CryptoException e) {
+        } catch (IOException | CryptoException | ControlPlaneException e) {
             add(DiagnosticResult.failed("manager", "cannot query any manager", String.valueOf(e.getMessage())));
         }
     }
@@ -186,7 +189,8 @@ final class Doctor {
         if (connection == null) {
             return null;
         }
-        ClockOffsetProbe clocks = new ClockOffsetProbe(connection.trust(), clock);
+        ClockOffsetProbe clocks =
+                new ClockOffsetProbe(connection.trust(), connection.client().proxies(), clock);
         return connection.client().managers().stream()
                 .flatMap(manager -> clocks.offset(manager).stream())
                 .findFirst()
@@ -214,7 +218,7 @@ final class Doctor {
 
     private boolean isThisCluster(LocalNodeInfo installation, HostPort api) throws IOException {
         ClientWithTrust connection = ManagerApiClientFactory.forDataDirectoryWithTrust(installation.dataDir());
-        return new ClockOffsetProbe(connection.trust(), clock)
+        return new ClockOffsetProbe(connection.trust(), connection.client().proxies(), clock)
                 .offset(api.toString())
                 .isPresent();
     }
@@ -222,12 +226,9 @@ final class Doctor {
     private void checkManagers(LocalNodeInfo installation, ClientWithTrust connection) throws IOException {
         List<ManagerReport> reports =
                 new ManagerStatusCollector(connection.client(), connection.trust(), clock).probeAll();
+        ProxySettings proxies = connection.client().proxies();
         for (ManagerReport report : reports) {
-            boolean unreachable =
-                    report.error() != null && report.error().type().equals("unreachable");
-            Optional<String> tunnel = unreachable ? HostFactsCollector.vpnInterfaceFor(host(report)) : Optional.empty();
-            add(tunnel.map(link -> ManagerHealthChecks.unreachableThroughVpn(report, link))
-                    .orElseGet(() -> ManagerHealthChecks.checkReachability(report)));
+            add(checkReachability(report, proxies));
             if (report.status() != null || report.clockOffset() != null) {
                 add(ManagerHealthChecks.checkClock(report));
             }
@@ -245,12 +246,22 @@ final class Doctor {
                 .run(reports));
         if (identity.interfaceName() != null) {
             checkNeighborLimits(reports);
-            checkPathMtus(identity.interfaceName(), reports);
+            checkPathMtus(identity.interfaceName(), reports, proxies);
         }
     }
 
-    private static String host(ManagerReport report) {
-        return HostPort.parse(report.address(), ServerSettings.DEFAULT_PORT).host();
+    private static DiagnosticResult checkReachability(ManagerReport report, ProxySettings proxies) {
+        FabricClientException error = report.error();
+        if (error == null || !error.type().equals("unreachable")) {
+            return ManagerHealthChecks.checkReachability(report);
+        }
+        if (proxies.proxyFor(report.address()).isPresent()) {
+            return DiagnosticResult.failed(
+                    "manager", "no response from " + report.address(), String.valueOf(error.getMessage()));
+        }
+        return HostFactsCollector.vpnInterfaceFor(report.address())
+                .map(link -> ManagerHealthChecks.unreachableThroughVpn(report, link))
+                .orElseGet(() -> ManagerHealthChecks.checkReachability(report));
     }
 
     private void checkRouting(LocalNodeStore node, IdentityStore.Identity identity, String startCommand) {
@@ -289,11 +300,11 @@ final class Doctor {
         findings.addAll(HostPrerequisiteChecks.checkNeighborLimits(nodes, HostFactsCollector.neighborLimits()));
     }
 
-    private void checkPathMtus(String interfaceName, List<ManagerReport> reports) {
+    private void checkPathMtus(String interfaceName, List<ManagerReport> reports, ProxySettings proxies) {
         List<UnderlayPath> underlays = reports.stream()
-                .map(Doctor::host)
+                .map(report -> proxies.nextHop(report.address()))
+                .flatMap(hop -> HostFactsCollector.underlayPath(interfaceName, hop).stream())
                 .distinct()
-                .flatMap(host -> HostFactsCollector.underlayPath(interfaceName, host).stream())
                 .limit(MAX_MTU_PATHS)
                 .toList();
         for (UnderlayPath underlay : underlays) {

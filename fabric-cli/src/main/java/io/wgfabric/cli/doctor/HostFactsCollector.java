@@ -1,5 +1,6 @@
 package io.wgfabric.cli.doctor;
 
+import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.cli.doctor.HostPrerequisiteChecks.FileMode;
 import io.wgfabric.cli.doctor.NodeHealthChecks.MtuProbeResult;
 import io.wgfabric.cli.doctor.NodeHealthChecks.UnderlayPath;
@@ -144,13 +145,15 @@ final class HostFactsCollector {
         }
     }
 
-    /** Returns the underlay network path to a host. Empty if the host is reached through the WireGuard interface. */
-    static Optional<UnderlayPath> underlayPath(String interfaceName, String host) {
-        try (DatagramSocket socket = new DatagramSocket()) {
-            InetAddress destination = InetAddress.getByName(host);
-            // This sends nothing; the kernel only selects a source address.
-            socket.connect(destination, 9);
-            NetworkInterface link = NetworkInterface.getByInetAddress(socket.getLocalAddress());
+    /** Returns the underlay network path to {@code HOST:PORT}. Empty if it is reached through the WireGuard interface. */
+    static Optional<UnderlayPath> underlayPath(String interfaceName, String endpoint) {
+        return UnderlayAddressFinder.route(endpoint).flatMap(route -> underlayPath(interfaceName, route));
+    }
+
+    private static Optional<UnderlayPath> underlayPath(String interfaceName, UnderlayAddressFinder.Route route) {
+        try {
+            InetAddress destination = route.destination();
+            NetworkInterface link = NetworkInterface.getByInetAddress(route.source());
             NetworkInterface wireGuard = NetworkInterface.getByName(interfaceName);
             if (link == null || wireGuard == null || link.isLoopback() || link.equals(wireGuard)) {
                 return Optional.empty();
@@ -230,13 +233,14 @@ final class HostFactsCollector {
     }
 
     /**
-     * Returns the VPN interface that routes traffic to a host. Empty if the outgoing interface is not point-to-point.
+     * Returns the VPN interface that routes traffic to {@code HOST:PORT}. Empty if the outgoing interface is not point-to-point.
      */
-    static Optional<String> vpnInterfaceFor(String host) {
-        try (DatagramSocket socket = new DatagramSocket()) {
-            // This sends nothing; the kernel only selects a route.
-            socket.connect(new InetSocketAddress(host, 9));
-            NetworkInterface link = NetworkInterface.getByInetAddress(socket.getLocalAddress());
+    static Optional<String> vpnInterfaceFor(String endpoint) {
+        Optional<UnderlayAddressFinder.Route> route = UnderlayAddressFinder.route(endpoint);
+        try {
+            NetworkInterface link = route.isEmpty()
+                    ? null
+                    : NetworkInterface.getByInetAddress(route.get().source());
             return link != null && link.isPointToPoint() ? Optional.of(link.getName()) : Optional.empty();
         } catch (IOException e) {
             return Optional.empty();

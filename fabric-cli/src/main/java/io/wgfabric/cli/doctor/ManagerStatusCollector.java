@@ -31,7 +31,7 @@ final class ManagerStatusCollector {
 
     ManagerStatusCollector(ControlPlaneClient client, ClusterTrustManager trust, InstantSource clock) {
         this.client = client;
-        clockProbe = new ClockOffsetProbe(trust, clock);
+        clockProbe = new ClockOffsetProbe(trust, client.proxies(), clock);
     }
 
     /** Queries the known managers and any others that they list. Blocks until the slowest responds or times out. */

@@ -522,11 +522,12 @@ public final class FabricClient {
                     ? JsonNodeFactory.instance.objectNode()
                     : Json.mapper().readTree(text);
         } catch (ControlPlaneException e) {
-            String message =
-                    e.status() == ControlPlaneException.UNREACHABLE && e.slug().equals("unreachable")
-                            ? "cannot reach any manager at " + String.join(", ", client.managers())
-                                    + "; check that they are running and reachable from this host"
-                            : String.valueOf(e.getMessage());
+            String message = e.status() == ControlPlaneException.UNREACHABLE
+                            && e.slug().equals("unreachable")
+                            && !e.isProxyFailure()
+                    ? "cannot reach any manager at " + String.join(", ", client.managers())
+                            + "; check that they are running and reachable from this host"
+                    : String.valueOf(e.getMessage());
             throw new FabricClientException(message, e);
         } catch (JacksonException e) {
             throw FabricClientException.unreadable(e);

@@ -1,8 +1,11 @@
 package io.wgfabric.manager.server;
 
+import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.manager.storage.HostPort;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.Socket;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -33,19 +36,20 @@ public final class ConnectivityProbe {
         }
     }
 
+    /** Connects to the first address of the host that accepts the connection. */
     private static Socket connect(HostPort target) throws IOException {
-        Socket socket = new Socket();
-        try {
-            InetSocketAddress address = target.resolve();
-            if (address.isUnresolved()) {
-                throw new IOException("cannot resolve host " + target.host());
+        IOException failure = new IOException("cannot connect to " + target);
+        for (InetAddress address : UnderlayAddressFinder.connectableAddresses(target.host())) {
+            Socket socket = new Socket(Proxy.NO_PROXY);
+            try {
+                socket.setSoTimeout(TIMEOUT_MILLIS);
+                socket.connect(new InetSocketAddress(address, target.port()), TIMEOUT_MILLIS);
+                return socket;
+            } catch (IOException e) {
+                socket.close();
+                failure.addSuppressed(e);
             }
-            socket.setSoTimeout(TIMEOUT_MILLIS);
-            socket.connect(address, TIMEOUT_MILLIS);
-            return socket;
-        } catch (IOException e) {
-            socket.close();
-            throw e;
         }
+        throw failure;
     }
 }

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.client.ProxySettings;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.crypto.Certificates;
@@ -46,7 +47,11 @@ public final class ManagerApiClientFactory {
     public static ClientWithTrust forOperatorWithTrust(Path file) throws IOException {
         OperatorCredentialFile operator = OperatorCredentialFile.read(file).refreshIfDue(file);
         ClusterTrustManager trust = managerTrust(trustBundleOf(operator), operator.cluster());
-        return forOperator(operator, List.of(), trust.withNewCaListener(newCa -> saveCa(operator, newCa, file)));
+        return forOperator(
+                operator,
+                List.of(),
+                ProxySettings.fromEnvironment(),
+                trust.withNewCaListener(newCa -> saveCa(operator, newCa, file)));
     }
 
     /** Updates the manager addresses in an operator's credential file. The original managers may disappear. */
@@ -135,13 +140,16 @@ public final class ManagerApiClientFactory {
                 OperatorCredentialFile operator = OperatorCredentialFile.read(file);
                 // Prefer the manager's trust bundle, which follows CA rotations even if the operator file is unused.
                 Supplier<TrustBundle> trustBundle = node.hasJoined() ? node::trustedCas : trustBundleOf(operator);
-                return forOperator(operator, managers, managerTrust(trustBundle, operator.cluster()));
+                return forOperator(
+                        operator, managers, ProxySettings.NONE, managerTrust(trustBundle, operator.cluster()));
             }
             if (node.hasJoined() && !managers.isEmpty()) {
                 IdentityStore.Identity identity = node.identity();
                 ClusterTrustManager trust = managerTrust(node::trustedCas, identity.cluster());
                 return new ClientWithTrust(
-                        new ControlPlaneClient(ManagerCredentials.of(node).sslContext(trust), managers, null), trust);
+                        new ControlPlaneClient(
+                                ManagerCredentials.of(node).sslContext(trust), ProxySettings.NONE, managers, null),
+                        trust);
             }
         } catch (AccessDeniedException e) {
             throw new IOException(denied, e);
@@ -156,11 +164,15 @@ public final class ManagerApiClientFactory {
     }
 
     private static ClientWithTrust forOperator(
-            OperatorCredentialFile operator, List<String> extraManagers, ClusterTrustManager trust) {
+            OperatorCredentialFile operator,
+            List<String> extraManagers,
+            ProxySettings proxies,
+            ClusterTrustManager trust) {
         Set<String> managers = new LinkedHashSet<>(operator.managers());
         managers.addAll(extraManagers);
         return new ClientWithTrust(
-                new ControlPlaneClient(TlsContexts.context(trust), List.copyOf(managers), operator.credential()),
+                new ControlPlaneClient(
+                        TlsContexts.context(trust), proxies, List.copyOf(managers), operator.credential()),
                 trust);
     }
 
@@ -172,7 +184,11 @@ public final class ManagerApiClientFactory {
 
     /** Returns an API client that authenticates with the given credentials. They need not be on disk yet. */
     public static ControlPlaneClient forOperator(OperatorCredentialFile file) {
-        return forOperator(file, List.of(), managerTrust(trustBundleOf(file), file.cluster()))
+        return forOperator(
+                        file,
+                        List.of(),
+                        ProxySettings.fromEnvironment(),
+                        managerTrust(trustBundleOf(file), file.cluster()))
                 .client();
     }
 

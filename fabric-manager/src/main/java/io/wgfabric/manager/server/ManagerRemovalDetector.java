@@ -2,6 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.agent.client.ProxySettings;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.crypto.ClusterTrustManager;
@@ -37,7 +38,7 @@ final class ManagerRemovalDetector {
 
     ManagerRemovalDetector(List<String> apiAddresses, SSLContext tls, Supplier<StateVersion> localVersion) {
         managers = apiAddresses.stream()
-                .map(api -> new ControlPlaneClient(tls, List.of(api), null))
+                .map(api -> new ControlPlaneClient(tls, ProxySettings.NONE, List.of(api), null))
                 .toList();
         this.localVersion = localVersion;
     }

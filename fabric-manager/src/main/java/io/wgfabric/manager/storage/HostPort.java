@@ -4,16 +4,14 @@ import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.net.Address;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.DatagramSocket;
 import java.net.Inet6Address;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** A host and port, parsed from {@code HOST}, {@code HOST:PORT}, {@code ADDRESS} or {@code [ADDRESS]:PORT}. */
 public record HostPort(String host, int port) {
@@ -56,17 +54,14 @@ public record HostPort(String host, int port) {
      * route, or else the first address of an interface that is up, or else loopback.
      */
     public static String detectLocalAddress() {
-        try (DatagramSocket socket = new DatagramSocket()) {
-            // Connecting a UDP socket only looks up the route. The address is in TEST-NET-1 (RFC 5737).
-            socket.connect(InetAddress.getByAddress(new byte[] {(byte) 192, 0, 2, 1}), 9);
-            InetAddress routed = socket.getLocalAddress();
-            if (!routed.isAnyLocalAddress() && !routed.isLoopbackAddress()) {
-                return routed.getHostAddress();
-            }
-        } catch (IOException | UncheckedIOException e) {
-            // No default route: fall back to the interface addresses.
-        }
-        return firstInterfaceAddress();
+        // These addresses are reserved for documentation (RFC 5737, RFC 3849), so only a default route leads to them.
+        return Stream.of("192.0.2.1:9", "[2001:db8::1]:9")
+                .flatMap(endpoint -> UnderlayAddressFinder.route(endpoint).stream())
+                .map(UnderlayAddressFinder.Route::source)
+                .filter(source -> !source.isLoopbackAddress() && !source.isLinkLocalAddress())
+                .map(source -> Address.of(source).toString())
+                .findFirst()
+                .orElseGet(HostPort::firstInterfaceAddress);
     }
 
     private static String firstInterfaceAddress() {
@@ -76,7 +71,7 @@ public record HostPort(String host, int port) {
                     .flatMap(networkInterface -> Collections.list(networkInterface.getInetAddresses()).stream())
                     .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
                     .sorted((a, b) -> Boolean.compare(a instanceof Inet6Address, b instanceof Inet6Address))
-                    .map(InetAddress::getHostAddress)
+                    .map(address -> Address.of(address).toString())
                     .findFirst()
                     .orElse("127.0.0.1");
         } catch (SocketException e) {
