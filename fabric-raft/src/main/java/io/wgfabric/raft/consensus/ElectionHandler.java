@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Two timeouts adapt to network and host latency, because messages must take much less than the election timeout
  * (section 3.4). The leader timeout exceeds the heartbeat gaps observed from live leaders, and the campaign timeout
  * exceeds the observed round trips. Each member adapts independently. This is safe because no safety rule depends on
- * time, and live because a leader sends several heartbeats within the minimum timeout of any member.
+ * time, and live because a leader sends at least two heartbeats within the minimum timeout of any member.
  */
 final class ElectionHandler {
     /** The number of election timeouts after which a leader counts as stable. The minimum timeout is the unit. */

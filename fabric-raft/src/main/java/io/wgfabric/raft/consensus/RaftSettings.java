@@ -45,9 +45,12 @@ public record RaftSettings(
         return new RaftSettings(300, 3, 60, 4096, 512 << 10, 32, 64 << 20, 1 << 30);
     }
 
-    /** Returns the heartbeat interval that the leader uses while it has nothing to replicate. */
+    /**
+     * Returns the heartbeat interval that the leader uses while it has nothing to replicate. An idle leader is rarely
+     * late, and followers that see it late raise their timeout.
+     */
     long idleHeartbeatMillis() {
-        return electionDoublings == 0 ? heartbeatMillis : electionMillis / MIN_HEARTBEATS_PER_TIMEOUT;
+        return electionDoublings == 0 ? heartbeatMillis : electionMillis / 2;
     }
 
     /** Returns a copy with a fixed election timeout and heartbeat interval, in milliseconds. */

@@ -2,6 +2,7 @@ package io.wgfabric.raft.net;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -10,6 +11,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.PreferHeapByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
@@ -40,6 +42,9 @@ final class NettyTransport implements AutoCloseable {
     private static final WriteBufferWaterMark WRITE_WATER_MARK = new WriteBufferWaterMark(2 << 20, 4 << 20);
     /** The kernel send buffer size. It is small because data queued in the kernel delays later frames. */
     private static final int SEND_BUFFER_BYTES = 256 << 10;
+
+    /** Allocates on the heap, where TLS needs the bytes. A direct buffer for each read would be costly to free. */
+    private static final ByteBufAllocator ALLOCATOR = new PreferHeapByteBufAllocator(UnpooledByteBufAllocator.DEFAULT);
 
     private static final int MAX_FRAME_BYTES = 16 << 20;
     private static final int MAX_HANDSHAKES = 128;
@@ -94,9 +99,7 @@ final class NettyTransport implements AutoCloseable {
             protected void initChannel(Channel channel) {
                 channel.config().setOption(ChannelOption.TCP_NODELAY, true);
                 channel.config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
-                channel.config()
-                        .setWriteBufferWaterMark(WRITE_WATER_MARK)
-                        .setAllocator(UnpooledByteBufAllocator.DEFAULT);
+                channel.config().setWriteBufferWaterMark(WRITE_WATER_MARK).setAllocator(ALLOCATOR);
                 RaftMemberConnection connection = connectionFactory.create(channel, dialTarget);
                 ChannelPipeline pipeline = channel.pipeline().addLast(connection.activityHandler());
                 SSLContext tls = config.tls();

@@ -41,7 +41,11 @@ import org.jspecify.annotations.Nullable;
 public final class RaftConnectionManager implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(RaftConnectionManager.class.getName());
 
-    private static final long TICK_MILLIS = 100;
+    private static final long TICK_MILLIS = 200;
+
+    /** How late a tick may be before the delay counts as a pause of this process. */
+    private static final long MAX_TICK_DELAY_MILLIS = 100;
+
     private static final long RESOLVE_INTERVAL_MILLIS = 1000;
     private static final long HANDSHAKE_TIMEOUT_MILLIS = 3000;
     /** The maximum number of inbound connections awaiting a handshake. Any more evict the oldest. */
@@ -143,7 +147,7 @@ public final class RaftConnectionManager implements AutoCloseable {
 
     private void tick() {
         long now = now();
-        long pauseMillis = now - lastTick - 2 * TICK_MILLIS;
+        long pauseMillis = now - lastTick - TICK_MILLIS - MAX_TICK_DELAY_MILLIS;
         lastTick = now;
         long timeoutMillis = keepaliveTimeout.getAsLong();
         for (RaftMemberConnection connection : established.values()) {

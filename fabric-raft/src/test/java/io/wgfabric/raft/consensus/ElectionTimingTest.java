@@ -50,7 +50,7 @@ class ElectionTimingTest {
 
         // Each heartbeat consists of two requests and two responses.
         assertTrue(activeMessages >= 4 * 2_400 / 75, "too few messages just after a command: " + activeMessages);
-        assertTrue(idleMessages <= 4 * 2_400 / 100, "too many messages while idle: " + idleMessages);
+        assertTrue(idleMessages <= 4 * 2_400 / 150, "too many messages while idle: " + idleMessages);
         cluster.run(60_000);
         assertEquals(0, cluster.getAndResetElections());
 
