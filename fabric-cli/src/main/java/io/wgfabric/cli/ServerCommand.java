@@ -127,6 +127,7 @@ final class ServerCommand {
             Runtime.getRuntime().addShutdownHook(shutdownHook);
             printStartupMessage(server, options, out);
             out.flush();
+            IdleHeapShrinker.start();
             boolean removed = server.awaitStop();
             stopCommandServer.run();
             Throwable failure = server.haltCause();
