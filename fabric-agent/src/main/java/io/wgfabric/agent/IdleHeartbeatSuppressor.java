@@ -13,10 +13,18 @@ final class IdleHeartbeatSuppressor {
     private static final long IDLE_PERIOD =
             NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.dividedBy(NodePresenceTracker.HEARTBEAT_INTERVAL);
 
+    /** Every Nth heartbeat is also sent to a second manager. The first might misreport this node's state. */
+    private static final int COPY_PERIOD = 3;
+
+    private static final long IDLE_COPY_PERIOD =
+            NodePresenceTracker.IDLE_COPY_INTERVAL.dividedBy(NodePresenceTracker.HEARTBEAT_INTERVAL);
+
     /** The number of heartbeats so far, including skipped ones. */
     private int count;
 
     private int skipped;
+    private int lastCopy;
+    private long idlePeriod;
 
     /** The status sent in the last heartbeat. Null if the manager did not allow skipping heartbeats. */
     private @Nullable Heartbeat lastStatus;
@@ -32,7 +40,7 @@ final class IdleHeartbeatSuppressor {
     boolean trySkip(long openStream, Supplier<Heartbeat> status) {
         if (lastStatus == null
                 || openStream != stream
-                || skipped + 1 >= IDLE_PERIOD
+                || skipped + 1 >= idlePeriod
                 || !lastStatus.equals(status.get())) {
             return false;
         }
@@ -51,6 +59,20 @@ final class IdleHeartbeatSuppressor {
         return (count + 1) % period <= skipped;
     }
 
+    /** Returns whether a second manager should get this heartbeat too, and if so, assumes that it does. */
+    boolean tryCopy() {
+        if (count + 1 - lastCopy < (isIdle() ? IDLE_COPY_PERIOD : COPY_PERIOD)) {
+            return false;
+        }
+        lastCopy = count + 1;
+        return true;
+    }
+
+    /** Returns whether the heartbeat that was just skipped is halfway between two that are sent. */
+    boolean isHalfway() {
+        return skipped == IDLE_PERIOD / 2;
+    }
+
     /** Records that a heartbeat is being sent. This ends the idle mode, in which heartbeats are skipped. */
     void recordSent() {
         count++;
@@ -58,8 +80,13 @@ final class IdleHeartbeatSuppressor {
         lastStatus = null;
     }
 
-    /** Starts skipping heartbeats. This lasts until the netmap stream closes or this node's status changes. */
-    void enterIdle(long openStream, Heartbeat status) {
+    /**
+     * Starts skipping heartbeats. This lasts until the netmap stream closes or this node's status changes.
+     *
+     * @param quiet false for an older manager, which expects heartbeats twice as often
+     */
+    void enterIdle(long openStream, Heartbeat status, boolean quiet) {
+        idlePeriod = quiet ? IDLE_PERIOD : IDLE_PERIOD / 2;
         stream = openStream;
         lastStatus = openStream == 0 ? null : status;
     }

@@ -42,9 +42,6 @@ final class StatusReporter {
 
     private static final String HEARTBEAT_PATH = "/v1/heartbeat";
 
-    /** Every Nth heartbeat is also sent to a second manager. The first might misreport this node's state. */
-    private static final int SECONDARY_PERIOD = 3;
-
     /** The number of heartbeats before another manager is chosen to receive heartbeat copies (30 minutes). */
     private static final int SECONDARY_ROTATION_PERIOD = 360;
 
@@ -200,6 +197,9 @@ final class StatusReporter {
             }
             if (periodic && suppressor.trySkip(receiver.currentStream(), this::stableStatus)) {
                 lastContact = clock.instant();
+                if (suppressor.isHalfway()) {
+                    endpoints.refreshUnderlay(receiver.netmap(), true, false);
+                }
                 return;
             }
             boolean subnetsDue = suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD);
@@ -239,20 +239,25 @@ final class StatusReporter {
         // Capture the status first, so that a change made while the heartbeat is built is reported next time.
         Heartbeat idleStatus = canIdle() ? stableStatus() : null;
         Heartbeat heartbeat = buildHeartbeat();
-        if (suppressor.isPeriodEnd(SECONDARY_PERIOD)) {
+        if (stream != 0 && idleStatus != null) {
+            // Only the manager that serves the stream can let this node go idle.
+            client.preferStreamManager();
+        }
+        if (suppressor.tryCopy()) {
             client.sendToSecondary(
                     suppressor.count() / SECONDARY_ROTATION_PERIOD, HEARTBEAT_PATH, heartbeat, RESPONSE_TIMEOUT);
         }
         suppressor.recordSent();
-        String path = idleStatus == null ? HEARTBEAT_PATH : HEARTBEAT_PATH + "?rest=true";
+        String path = idleStatus == null ? HEARTBEAT_PATH : HEARTBEAT_PATH + "?rest=true&quiet=true";
         String body = client.call("POST", path, heartbeat, String.class, RESPONSE_TIMEOUT);
         lastContact = clock.instant();
         if (warnedUnreachable) {
             LOGGER.log(Level.INFO, "Connection to the managers is restored");
         }
         warnedUnreachable = false;
-        if (handleResponse(client.managers().get(0), body) && idleStatus != null) {
-            suppressor.enterIdle(stream, idleStatus);
+        HeartbeatResponse response = handleResponse(client.managers().get(0), body);
+        if (response != null && Boolean.TRUE.equals(response.rest()) && idleStatus != null) {
+            suppressor.enterIdle(stream, idleStatus, Boolean.TRUE.equals(response.quiet()));
         }
     }
 
@@ -333,10 +338,10 @@ final class StatusReporter {
         }
     }
 
-    /** Processes a heartbeat response, which older managers leave empty. Returns whether this node may go idle. */
-    private boolean handleResponse(String manager, String body) {
+    /** Processes a heartbeat response, which older managers leave empty. Returns it, or null if it is empty. */
+    private @Nullable HeartbeatResponse handleResponse(String manager, String body) {
         if (body.isBlank()) {
-            return false;
+            return null;
         }
         HeartbeatResponse response =
                 JsonRecordCodec.readResponse(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
@@ -344,6 +349,6 @@ final class StatusReporter {
         reportExitSubnets = Boolean.TRUE.equals(response.reportExitSubnets());
         gateway.setDialTargets(duty == null ? List.of() : duty.calls());
         endpoints.onObserved(manager, response.seen());
-        return Boolean.TRUE.equals(response.rest());
+        return response;
     }
 }

@@ -18,14 +18,14 @@ class IdleHeartbeatSuppressorTest {
     }
 
     /** Returns the sequence numbers of the sent heartbeats. A number is negated if a second manager also gets it. */
-    private List<Integer> sent(int count, boolean idleAllowed) {
+    private List<Integer> sent(int count, boolean idleAllowed, boolean quiet) {
         List<Integer> sent = new ArrayList<>();
         for (int beat = 1; beat <= count; beat++) {
             if (!suppressor.trySkip(1, () -> heartbeat(1))) {
-                sent.add(suppressor.isPeriodEnd(3) ? -beat : beat);
+                sent.add(suppressor.tryCopy() ? -beat : beat);
                 suppressor.recordSent();
                 if (idleAllowed) {
-                    suppressor.enterIdle(1, heartbeat(1));
+                    suppressor.enterIdle(1, heartbeat(1), quiet);
                 }
             }
         }
@@ -34,17 +34,22 @@ class IdleHeartbeatSuppressorTest {
 
     @Test
     void sendsEveryHeartbeatUnlessManagerAllowsIdle() {
-        assertEquals(List.of(1, 2, -3, 4, 5, -6), sent(6, false));
+        assertEquals(List.of(1, 2, -3, 4, 5, -6), sent(6, false, false));
     }
 
     @Test
-    void idleNodeSendsEveryFifthHeartbeatToTwoManagers() {
-        assertEquals(List.of(1, -6, -11, -16), sent(20, true));
+    void idleNodeSendsEveryTenthHeartbeatAndCopiesEverySecondOfThose() {
+        assertEquals(List.of(1, 11, -21, 31, -41), sent(45, true, true));
+    }
+
+    @Test
+    void idleNodeSendsEveryFifthHeartbeatToAnOlderManager() {
+        assertEquals(List.of(1, 6, 11, 16, -21), sent(25, true, false));
     }
 
     @Test
     void statusChangeOrNewStreamEndsIdleMode() {
-        suppressor.enterIdle(1, heartbeat(1));
+        suppressor.enterIdle(1, heartbeat(1), false);
         assertFalse(suppressor.trySkip(1, () -> heartbeat(2)));
         assertFalse(suppressor.trySkip(0, () -> heartbeat(1)), "must not skip after the watch stream has closed");
         assertFalse(
@@ -53,7 +58,7 @@ class IdleHeartbeatSuppressorTest {
         assertTrue(suppressor.trySkip(1, () -> heartbeat(1)));
         suppressor.recordSent();
         assertFalse(suppressor.trySkip(1, () -> heartbeat(1)), "must not skip if the last heartbeat got no response");
-        suppressor.enterIdle(0, heartbeat(1));
+        suppressor.enterIdle(0, heartbeat(1), false);
         assertFalse(suppressor.trySkip(0, () -> heartbeat(1)), "idle mode requires an open watch stream");
     }
 
@@ -66,7 +71,7 @@ class IdleHeartbeatSuppressorTest {
                     runs.add(beat);
                 }
                 suppressor.recordSent();
-                suppressor.enterIdle(1, heartbeat(1));
+                suppressor.enterIdle(1, heartbeat(1), false);
             }
         }
         assertEquals(List.of(0, 15, 25), runs);

@@ -395,6 +395,15 @@ public final class ControlPlaneClient {
         }
     }
 
+    /** Moves the manager that last streamed netmaps to the front of the failover order. */
+    public void preferStreamManager() {
+        String manager = streamManager;
+        // An overlay address is only a fallback.
+        if (managers.underlay().contains(manager)) {
+            managers.prefer(manager);
+        }
+    }
+
     /** Moves the manager that last streamed netmaps to the end of the failover order. */
     public void demoteStreamManager() {
         managers.demote(streamManager);

@@ -28,6 +28,15 @@ public final class NetmapStreamClient implements AutoCloseable {
     /** How long the stream may be silent before the manager is considered dead. Managers send a keepalive every 2 s. */
     static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
+    /**
+     * The timeout after a keepalive that announces 5 s of silence. It leaves time to reach another manager before the
+     * node counts as offline.
+     */
+    static final Duration QUIET_READ_TIMEOUT = Duration.ofMillis(6_500);
+
+    /** The end of such a keepalive line. Managers send it only to a node that has asked for a quiet stream. */
+    private static final String QUIET_SUFFIX = ",\"next\":5}";
+
     /** The prefix of a keepalive line. Most lines are keepalives and need no parsing. */
     private static final String KEEPALIVE_PREFIX = "{\"ping\":";
 
@@ -86,6 +95,7 @@ public final class NetmapStreamClient implements AutoCloseable {
     private final Thread watchdog;
     private volatile boolean closed;
     private volatile long lastLineNanos;
+    private volatile Duration readTimeout = READ_TIMEOUT;
     private volatile @Nullable InputStream activeStream;
     private final AtomicLong streamCount = new AtomicLong();
 
@@ -126,6 +136,7 @@ public final class NetmapStreamClient implements AutoCloseable {
             Duration maxBackoff = MAX_BACKOFF;
             try (InputStream stream = connect("/v1/watch" + listener.query())) {
                 lastLineNanos = System.nanoTime();
+                readTimeout = READ_TIMEOUT;
                 activeStream = stream;
                 streamCount.incrementAndGet();
                 listener.onOpen();
@@ -191,6 +202,7 @@ public final class NetmapStreamClient implements AutoCloseable {
 
     private boolean dispatch(String text) throws IOException {
         if (text.startsWith(KEEPALIVE_PREFIX)) {
+            readTimeout = text.endsWith(QUIET_SUFFIX) ? QUIET_READ_TIMEOUT : READ_TIMEOUT;
             return true;
         }
         if (SignedNetmapDelta.hasDeltaFraming(text)) {
@@ -228,7 +240,8 @@ public final class NetmapStreamClient implements AutoCloseable {
             LockSupport.parkNanos(delayNanos);
             InputStream stream = activeStream;
             long idleNanos = stream == null ? 0 : System.nanoTime() - lastLineNanos;
-            if (stream != null && idleNanos > READ_TIMEOUT.toNanos()) {
+            long timeoutNanos = readTimeout.toNanos();
+            if (stream != null && idleNanos > timeoutNanos) {
                 lastLineNanos = System.nanoTime();
                 // Retrying this manager first would take long enough for the others to mark the node offline.
                 client.demoteStreamManager();
@@ -236,7 +249,7 @@ public final class NetmapStreamClient implements AutoCloseable {
                 closeQuietly(stream);
             }
             // Sleep until the timeout can next expire, to minimize wakeups on an idle node.
-            delayNanos = Math.max(READ_TIMEOUT.toNanos() - idleNanos, READ_TIMEOUT.toNanos() / 10);
+            delayNanos = Math.max(timeoutNanos - idleNanos, READ_TIMEOUT.toNanos() / 10);
         }
     }
 

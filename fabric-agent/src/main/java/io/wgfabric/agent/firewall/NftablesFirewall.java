@@ -25,7 +25,7 @@ public final class NftablesFirewall {
     private static final String NFT = "nft";
 
     /** The interval between periodic checks of an nftables table. They run even if no change was reported. */
-    private static final long RECHECK_INTERVAL_NANOS = Duration.ofSeconds(30).toNanos();
+    private static final long RECHECK_INTERVAL_NANOS = Duration.ofMinutes(2).toNanos();
 
     private final ProcessRunner runner;
     private final AtomicLong changeCount = new AtomicLong();

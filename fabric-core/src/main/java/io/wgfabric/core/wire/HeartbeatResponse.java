@@ -15,12 +15,15 @@ import org.jspecify.annotations.Nullable;
  * @param rest whether the node's watch stream now proves its liveness, so that it may skip unchanged heartbeats; null
  *     if the node did not request this
  * @param reportExitSubnets true to request {@link Heartbeat#exitSubnets}, which older managers reject; otherwise null
+ * @param quiet true if the manager keeps probing for the whole {@code IDLE_HEARTBEAT_INTERVAL}; null if the node did not
+ *     request this, or the manager is older and expects a heartbeat after half that time
  */
 public record HeartbeatResponse(
         @Nullable Endpoint seen,
         @Nullable MonitoringAssignment duty,
         @Nullable Boolean rest,
-        @Nullable Boolean reportExitSubnets) {
+        @Nullable Boolean reportExitSubnets,
+        @Nullable Boolean quiet) {
     /**
      * A manager's instruction to a node to monitor routes for failover. The node then sends a heartbeat with a {@link
      * Heartbeat.ForwardingReport} every second.

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.http;
 
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,9 @@ public record RestRequest(
 
         /** Disables the timeout for the current response. */
         default void disableTimeout() {}
+
+        /** Lets an authenticated client leave this connection idle for this much longer than usual. */
+        default void keepOpenFor(Duration extension) {}
 
         /**
          * Tries to reserve buffer space for a response. The space is held until the client has read the response.

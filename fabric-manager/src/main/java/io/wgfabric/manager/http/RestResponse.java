@@ -38,10 +38,10 @@ public record RestResponse(
         default void onDisconnect(Consumer<Throwable> listener) {}
 
         /**
-         * Sends an HTTP/2 PING to check that the client is alive (RFC 9113 section 6.7). The client's HTTP library
+         * Adds an HTTP/2 PING to the next write, to check that the client is alive (RFC 9113 section 6.7). The client's HTTP library
          * acknowledges it automatically. If the server does not support PING, nodes send heartbeats instead.
          *
-         * @return a check for whether any data has arrived from the client since; always false if no probe was sent
+         * @return a check for whether any data has arrived from the client since; always false without PING
          */
         default BooleanSupplier probe() {
             return () -> false;

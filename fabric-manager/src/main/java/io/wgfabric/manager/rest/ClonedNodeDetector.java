@@ -1,10 +1,10 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.NodeInfo;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
 final class ClonedNodeDetector {
     private static final Logger LOGGER = System.getLogger(ClonedNodeDetector.class.getName());
 
-    private static final long WINDOW_NANOS = Duration.ofSeconds(90).toNanos();
+    /** Long enough to span two of the copies that an idle agent sends to its second manager. */
+    private static final long WINDOW_NANOS =
+            NodePresenceTracker.IDLE_COPY_INTERVAL.plusSeconds(20).toNanos();
 
     private final Map<NodeId, RecentAgentProcesses> histories = new ConcurrentHashMap<>();
     private final LongSupplier ticker;

@@ -41,9 +41,6 @@ import org.jspecify.annotations.Nullable;
  * never blocks the state machine or other clients.
  */
 public final class NetmapUpdateSender implements AutoCloseable {
-    /** The idle time after which a netmap stream is pinged. The ping shows both ends that the stream is alive. */
-    static final Duration PING_INTERVAL = Duration.ofSeconds(2);
-
     /** Time after which a client that stops reading is dropped. It gets the latest state when it reconnects. */
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
 
@@ -151,11 +148,12 @@ public final class NetmapUpdateSender implements AutoCloseable {
      * heartbeats.
      *
      * @param idle whether to {@linkplain NetmapStreamKeepalive probe} the node's streams from now on
+     * @param quiet whether the node accepts a stream that is silent between probes
      */
-    boolean onHeartbeat(NodeId node, boolean idle) {
+    boolean onHeartbeat(NodeId node, boolean idle, boolean quiet) {
         boolean alive = false;
         for (NetmapStream stream : limiter.ownedBy(node.text())) {
-            alive |= stream.prober().onHeartbeat(idle, System.nanoTime());
+            alive |= stream.prober().onHeartbeat(idle, quiet, System.nanoTime());
         }
         return alive;
     }
@@ -191,7 +189,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         if (current != null) {
             send(view, stream, current);
         }
-        stream.start(ping(view));
+        stream.start(view.revision());
         if (idleBatching) {
             schedulePublish();
         }
@@ -338,7 +336,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
             FabricStateView view = context.fabric().view();
             int oldestCaGeneration =
                     view.signingKeyGenerations(SigningKeyType.AUTHORITY).oldest();
-            byte[] ping = ping(view);
+
             for (NetmapStream stream : streams) {
                 if (stream.isExpired(now)) {
                     stream.drop("client certificate of the watch stream has expired");
@@ -347,8 +345,8 @@ public final class NetmapUpdateSender implements AutoCloseable {
                 } else if (stream.isStalled(stallNanos)) {
                     stream.drop("watch client has read nothing for " + stallNanos / 1_000_000_000 + " s");
                 } else {
-                    stream.ping(ping, PING_INTERVAL.toNanos());
-                    stream.prober().tick(nanos, age -> context.presence().confirmAlive(stream.node(), age));
+                    stream.keepAlive(
+                            view.revision(), nanos, age -> context.presence().confirmAlive(stream.node(), age));
                 }
             }
         } catch (RuntimeException e) {
@@ -370,10 +368,6 @@ public final class NetmapUpdateSender implements AutoCloseable {
         return now - leaderSeenNanos >= LEADERLESS_TIMEOUT.toNanos()
                 ? "this manager knows of no Raft leader; try another manager"
                 : null;
-    }
-
-    private static byte[] ping(FabricStateView view) {
-        return encode(Map.of("ping", view.revision()));
     }
 
     private static byte[] encode(Object message) {

@@ -22,6 +22,7 @@ import io.wgfabric.api.security.Token;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.manager.RouteFailoverPlanner;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
@@ -132,6 +133,7 @@ final class NodeResource {
         Endpoint observedEndpoint = null;
         HeartbeatResponse.MonitoringAssignment duty = null;
         boolean idleRequested = exchange.booleanParam("rest");
+        boolean quiet = exchange.booleanParam("quiet");
         boolean idleGranted = false;
         boolean reportExitSubnets = false;
         if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
@@ -159,12 +161,18 @@ final class NodeResource {
                             .isPresent();
             // Subnet routers and gateways receive monitoring assignments only in heartbeat responses.
             idleGranted = broadcaster.onHeartbeat(
-                    node, idleRequested && !RouteFailoverPlanner.mayNeedMonitoring(member.node()));
+                    node, idleRequested && !RouteFailoverPlanner.mayNeedMonitoring(member.node()), quiet);
+            // A TLS handshake for each heartbeat of an idle node would cost more than all the rest.
+            exchange.request().connection().keepOpenFor(NodePresenceTracker.IDLE_COPY_INTERVAL);
         }
         exchange.sendJson(
                 200,
                 new HeartbeatResponse(
-                        observedEndpoint, duty, idleRequested ? idleGranted : null, reportExitSubnets ? true : null));
+                        observedEndpoint,
+                        duty,
+                        idleRequested ? idleGranted : null,
+                        reportExitSubnets ? true : null,
+                        quiet ? true : null));
     }
 
     void publishKey(RestExchange exchange) {

@@ -141,6 +141,7 @@ final class RestRouteTable {
                         .withSummary(
                                 "Records a heartbeat. Returns the node's WireGuard endpoint as this manager sees it.")
                         .query("rest", boolean.class, "Set to true to request a longer interval between heartbeats.")
+                        .query("quiet", boolean.class, "With rest, also request fewer keepalives on the watch stream.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),

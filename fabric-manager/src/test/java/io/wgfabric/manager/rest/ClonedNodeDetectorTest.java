@@ -43,7 +43,7 @@ class ClonedNodeDetectorTest {
                 warning,
                 detector.warningFor(NODE).orElseThrow(),
                 "warning must not depend on which agent sent the last heartbeat");
-        for (int i = 0; i < 20; i++) {
+        for (int i = 0; i < 25; i++) {
             heartbeat("b", "10.0.0.9");
         }
         assertEquals(Optional.empty(), detector.warningFor(NODE));

@@ -181,6 +181,11 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         }
 
         @Override
+        public void keepOpenFor(Duration extension) {
+            client.extendIdleTimeout(extension);
+        }
+
+        @Override
         public synchronized boolean tryReserve(int bytes) {
             int kib = bytes / 1024;
             if (completed || !buffers.tryAcquire(client.address, kib)) {
@@ -209,6 +214,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         private String owner;
 
         private boolean isAuthenticated;
+        private Duration idleExtension = Duration.ZERO;
         private int activeRequests;
         private boolean closed;
 
@@ -246,10 +252,18 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
             evict(evicted);
         }
 
+        synchronized void extendIdleTimeout(Duration extension) {
+            if (isAuthenticated && !extension.equals(idleExtension)) {
+                idleExtension = extension;
+                endPoint.setIdleTimeout(limits.idle().plus(extension).toMillis());
+            }
+        }
+
         synchronized void onRequestEnd() {
             activeRequests--;
             if (activeRequests == 0 && !closed) {
-                Duration timeout = isAuthenticated ? limits.nextRequest() : limits.unauthenticatedIdle();
+                Duration timeout =
+                        isAuthenticated ? limits.nextRequest().plus(idleExtension) : limits.unauthenticatedIdle();
                 schedule(timeout.toMillis(), TimeUnit.MILLISECONDS);
             }
         }

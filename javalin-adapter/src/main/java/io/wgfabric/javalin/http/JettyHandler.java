@@ -7,16 +7,21 @@ import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http2.HTTP2Connection;
+import org.eclipse.jetty.http2.HTTP2Session;
+import org.eclipse.jetty.http2.HTTP2Stream;
+import org.eclipse.jetty.http2.frames.DataFrame;
 import org.eclipse.jetty.http2.frames.PingFrame;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint.SslSessionData;
@@ -142,7 +147,14 @@ final class JettyHandler extends Handler.Wrapper {
         exchange.send(errorRenderer.apply(ProblemDetails.ofHttp(status)));
     }
 
-    record JettyExchange(Request in, Response out, Callback callback) implements RestResponse.StreamOutput {
+    /** @param pendingProbe the session on which a PING accompanies the next write, if any */
+    record JettyExchange(
+            Request in, Response out, Callback callback, AtomicReference<@Nullable HTTP2Session> pendingProbe)
+            implements RestResponse.StreamOutput {
+        JettyExchange(Request in, Response out, Callback callback) {
+            this(in, out, callback, new AtomicReference<>());
+        }
+
         String remoteAddress() {
             return Request.getRemoteAddr(in);
         }
@@ -183,7 +195,21 @@ final class JettyHandler extends Handler.Wrapper {
 
         @Override
         public void write(ByteBuffer bytes, boolean last, Consumer<@Nullable Throwable> done) {
-            out.write(last, bytes, Callback.from(() -> done.accept(null), done));
+            Callback written = Callback.from(() -> done.accept(null), done);
+            HTTP2Session session = pendingProbe.getAndSet(null);
+            HTTP2Stream stream = session == null || last || !out.isCommitted() ? null : streamIn(session);
+            if (session == null || stream == null) {
+                out.write(last, bytes, written);
+            } else {
+                // One flush puts both frames into one TCP segment.
+                session.frames(
+                        stream, List.of(new PingFrame(false), new DataFrame(stream.getId(), bytes, false)), written);
+            }
+        }
+
+        /** Returns the stream of this request, unless it is closed. The request's ID is the ID of its stream. */
+        private @Nullable HTTP2Stream streamIn(HTTP2Session session) {
+            return session.getStream(Integer.parseInt(in.getId()));
         }
 
         @Override
@@ -206,7 +232,7 @@ final class JettyHandler extends Handler.Wrapper {
                 return RestResponse.StreamOutput.super.probe();
             }
             long bytesBefore = connection.getBytesIn();
-            connection.getSession().ping(new PingFrame(false), Callback.NOOP);
+            pendingProbe.set(connection.getSession());
             return () -> connection.getBytesIn() > bytesBefore;
         }
     }

@@ -5,6 +5,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.core.codec.JsonRecordCodec;
+import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.javalin.http.ConnectionLimits;
 import io.wgfabric.javalin.http.RestServer;
 import java.io.BufferedReader;
@@ -331,6 +334,28 @@ class SlowClientsTest {
             for (RawSocketClient client : connections) {
                 client.close();
             }
+        }
+    }
+
+    @Test
+    void connectionThatCarriedAHeartbeatOutlivesTheIdleTimeout() throws Exception {
+        SSLContext member = manager.join("idle").tls();
+        byte[] heartbeat = JsonRecordCodec.write(new Heartbeat(1, Revision.ZERO, Revision.ZERO, "0", "kernel", 0));
+        try (RawSocketClient reporting = RawSocketClient.tls(manager, member, "http/1.1")) {
+            reporting.write(
+                    "POST /v1/heartbeat HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: "
+                            + heartbeat.length + "\r\n\r\n");
+            reporting.write(heartbeat);
+            assertEquals('H', reporting.read());
+            // Two idle timeouts in a row exceed the deadline for the next request too.
+            for (int i = 0; i < 2; i++) {
+                try (RawSocketClient silent = RawSocketClient.tls(manager, member, "http/1.1")) {
+                    await().atMost(TIMEOUT).until(() -> !silent.isOpen(100));
+                }
+            }
+            // The first read may return the rest of the response.
+            assertTrue(reporting.isOpen(100));
+            assertTrue(reporting.isOpen(100));
         }
     }
 

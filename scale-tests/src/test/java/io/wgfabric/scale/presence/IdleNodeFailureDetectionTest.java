@@ -71,8 +71,8 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
         await("all nodes to be online", this::allOnline);
         int nodeCount = cluster.nodes().size();
         double[] heartbeatsPerNode = {0};
-        // A node that is not idle sends five heartbeats in this interval, plus one or two to a second manager.
-        Await.until("the heartbeat rate to drop to one per interval to each of two managers", () -> {
+        // A node that is not idle sends ten heartbeats in this interval, plus three to a second manager.
+        Await.until("the heartbeat rate to drop to one per interval, plus copies", () -> {
             double before = heartbeatCount();
             assertFalse(
                     Await.poll(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> !allOnline()),
@@ -80,7 +80,7 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
             heartbeatsPerNode[0] = (heartbeatCount() - before) / nodeCount;
             return heartbeatsPerNode[0] <= 2.5;
         });
-        table.addRow("heartbeats per node in 25 s", "%.1f".formatted(heartbeatsPerNode[0]));
+        table.addRow("heartbeats per node in 50 s", "%.1f".formatted(heartbeatsPerNode[0]));
     }
 
     @Test
@@ -128,7 +128,7 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
         List<FabricNode> survivors = cluster.managers().subList(1, 3);
         lostManager.disconnect();
         Set<String> offline = new TreeSet<>();
-        boolean peerWentOffline = Await.poll(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> {
+        boolean peerWentOffline = Await.poll(NodePresenceTracker.OFFLINE_AFTER.multipliedBy(2), () -> {
             offline.addAll(nodesWithStatus(survivors, "offline"::equals));
             return offline.stream().anyMatch(name -> !name.equals(lostManager.name()));
         });

@@ -1,9 +1,13 @@
 package io.wgfabric.manager.rest.watch;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.manager.http.RestResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -19,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 public final class NetmapStream {
     /** The maximum number of bytes per write. Small writes reveal whether a slow client is still reading. */
     private static final int CHUNK_BYTES = 64 << 10;
+
+    /** The idle time after which a keepalive line is sent. Every agent expects one at this rate by default. */
+    static final Duration PING_INTERVAL = Duration.ofSeconds(2);
 
     private final NodeId node;
     private final Instant expires;
@@ -51,6 +58,9 @@ public final class NetmapStream {
     private boolean writing;
     private boolean ended;
     private long progressNanos = System.nanoTime();
+
+    /** The longest silence that the node expects, according to the last keepalive line. */
+    private Duration announcedSilence = PING_INTERVAL;
 
     /**
      * Opens a netmap stream to a node.
@@ -134,15 +144,15 @@ public final class NetmapStream {
     }
 
     /**
-     * Sends the stream's first message. This is the pending update, or {@code line} if the node is up to date. Without
+     * Sends the stream's first message. This is the pending update, or a keepalive if the node is up to date. Without
      * it, the node would receive nothing until the next change or ping and assume that this manager is down.
      */
-    public void start(byte[] line) {
+    public void start(Revision revision) {
         synchronized (this) {
             if (ended || started) {
                 return;
             }
-            initialLine = ByteBuffer.wrap(line).asReadOnlyBuffer();
+            initialLine = ByteBuffer.wrap(keepaliveLine(revision, PING_INTERVAL));
             if (!tryStartWriting()) {
                 return;
             }
@@ -190,14 +200,27 @@ public final class NetmapStream {
         return true;
     }
 
-    /** Queues a ping if the stream has been idle for the given time and no write is in progress. */
-    public void ping(byte[] line, long silenceNanos) {
+    /**
+     * Probes the node and queues a keepalive line, if either is due. A write in progress stands in for the line.
+     *
+     * @param onAlive receives the age of a probe once the node has answered it
+     */
+    public void keepAlive(Revision revision, long now, Consumer<Duration> onAlive) {
+        boolean probing = prober.tick(now, onAlive);
+        Duration silence = prober.isQuiet(now) ? NodePresenceTracker.HEARTBEAT_INTERVAL : PING_INTERVAL;
         synchronized (this) {
-            if (writing || System.nanoTime() - progressNanos < silenceNanos) {
+            if (writing || (!probing && now - progressNanos < announcedSilence.toNanos())) {
                 return;
             }
+            announcedSilence = silence;
         }
-        offer(line);
+        offer(keepaliveLine(revision, silence));
+    }
+
+    /** Returns a keepalive line. If the next line may take longer than by default, it states the seconds until then. */
+    private static byte[] keepaliveLine(Revision revision, Duration silence) {
+        String next = silence.equals(PING_INTERVAL) ? "" : ",\"next\":" + silence.toSeconds();
+        return ("{\"ping\":" + revision.number() + next + "}\n").getBytes(StandardCharsets.US_ASCII);
     }
 
     /** Returns whether a write has made no progress for the given time. */

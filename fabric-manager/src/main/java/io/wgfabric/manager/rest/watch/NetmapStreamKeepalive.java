@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * node whose agent hangs goes offline. Times are monotonic nanoseconds. Thread-safe.
  */
 public final class NetmapStreamKeepalive {
-    /** How long a node's request for keepalive probes stays valid. Allows for one lost heartbeat. */
+    /** How long a node's request for keepalive probes stays valid. Allows for one late heartbeat. */
     static final Duration LEASE =
-            NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.multipliedBy(2).plus(NodePresenceTracker.HEARTBEAT_INTERVAL);
+            NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.plus(NodePresenceTracker.HEARTBEAT_INTERVAL);
 
     private static final long INTERVAL_NANOS = NodePresenceTracker.HEARTBEAT_INTERVAL.toNanos();
 
@@ -23,6 +23,9 @@ public final class NetmapStreamKeepalive {
 
     /** The time of the node's last request for keepalive pings. Null if its latest heartbeat requested none. */
     private @Nullable Long requestedAt;
+
+    /** Whether the node accepts a stream that is silent between probes. */
+    private boolean quiet;
 
     private @Nullable Long sentAt;
 
@@ -38,25 +41,38 @@ public final class NetmapStreamKeepalive {
     /**
      * Records a heartbeat and returns whether the node may lower its heartbeat rate. It must have asked to, and have
      * answered a recent liveness probe.
+     *
+     * @param quietRequested whether the node accepts a stream that is silent between probes
      */
-    public synchronized boolean onHeartbeat(boolean idle, long now) {
+    public synchronized boolean onHeartbeat(boolean idle, boolean quietRequested, long now) {
+        quiet = quietRequested;
         requestedAt = idle ? (Long) now : null;
         return idle && lastAckedSentAt != null && now - lastAckedSentAt < 2 * INTERVAL_NANOS;
     }
 
+    /** Returns whether the keepalive lines that accompany the probes are the only ones that the node needs. */
+    synchronized boolean isQuiet(long now) {
+        return quiet && isRequested(now);
+    }
+
+    private boolean isRequested(long now) {
+        return requestedAt != null && now - requestedAt < LEASE.toNanos();
+    }
+
     /**
-     * Sends a liveness probe if one is due. Once the last probe is answered, passes its age to {@code onAlive}. Called
-     * by a single thread, a few times per second.
+     * Starts a liveness probe if one is due, and returns whether it did. Once the last probe is answered, passes its age
+     * to {@code onAlive}. Called by a single thread, a few times per second.
      */
-    public void tick(long now, Consumer<Duration> onAlive) {
-        // Send outside the lock: sending may end the stream, which acquires other locks.
-        if (isDue(now, onAlive)) {
+    boolean tick(long now, Consumer<Duration> onAlive) {
+        boolean due = isDue(now, onAlive);
+        if (due) {
             recordSent(sendProbe.get(), now);
         }
+        return due;
     }
 
     private synchronized boolean isDue(long now, Consumer<Duration> onAlive) {
-        if (requestedAt == null || now - requestedAt >= LEASE.toNanos()) {
+        if (!isRequested(now)) {
             pendingProbe = null;
             return false;
         }
@@ -65,7 +81,8 @@ public final class NetmapStreamKeepalive {
             lastAckedSentAt = sentAt;
             onAlive.accept(Duration.ofNanos(now - sentAt));
         }
-        return sentAt == null || now - sentAt >= INTERVAL_NANOS;
+        // All streams are probed in the same tick, so that the manager wakes and gossips once for all of them.
+        return sentAt == null || Math.floorDiv(now, INTERVAL_NANOS) != Math.floorDiv(sentAt, INTERVAL_NANOS);
     }
 
     private synchronized void recordSent(BooleanSupplier probe, long now) {

@@ -33,35 +33,35 @@ class NetmapStreamKeepaliveTest {
 
     @Test
     void doesNotProbeUnlessRequested() {
-        assertFalse(prober.onHeartbeat(false, now));
+        assertFalse(prober.onHeartbeat(false, true, now));
         advanceSeconds(20);
         assertEquals(0, sent);
     }
 
     @Test
     void acknowledgedProbeAllowsIdleAndProvesLivenessAtSendTime() {
-        assertFalse(prober.onHeartbeat(true, now));
+        assertFalse(prober.onHeartbeat(true, true, now));
         advanceSeconds(12);
-        assertTrue(prober.onHeartbeat(true, now));
+        assertTrue(prober.onHeartbeat(true, true, now));
         assertEquals(List.of(0L, 5L, 10L), aliveAtSeconds);
-        assertFalse(prober.onHeartbeat(false, now));
+        assertFalse(prober.onHeartbeat(false, true, now));
         advanceSeconds(12);
         assertEquals(3, sent);
     }
 
     @Test
     void unacknowledgedProbeDoesNotProveLiveness() {
-        assertFalse(prober.onHeartbeat(true, now));
+        assertFalse(prober.onHeartbeat(true, true, now));
         advanceSeconds(2);
         responsive = false;
         advanceSeconds(10);
-        assertFalse(prober.onHeartbeat(true, now));
+        assertFalse(prober.onHeartbeat(true, true, now));
         assertEquals(List.of(0L), aliveAtSeconds);
     }
 
     @Test
     void stopsProbingWhenHeartbeatsStop() {
-        assertFalse(prober.onHeartbeat(true, now));
+        assertFalse(prober.onHeartbeat(true, true, now));
         advanceSeconds(Duration.ofMinutes(5).toSeconds());
         assertEquals(50, aliveAtSeconds.get(aliveAtSeconds.size() - 1));
     }

@@ -172,8 +172,8 @@ class NetmapStreamTest {
         stream.publish(new NetmapUpdate(history(1).get(1)));
         assertEquals(List.of(), received);
 
-        stream.start("{\"ping\":1}\n".getBytes(StandardCharsets.UTF_8));
-        stream.start("{\"ping\":2}\n".getBytes(StandardCharsets.UTF_8));
+        stream.start(new Revision(1));
+        stream.start(new Revision(2));
         drain();
 
         assertEquals(List.of("{\"ping\":1}"), received);
@@ -183,7 +183,7 @@ class NetmapStreamTest {
     void pendingUpdateReplacesInitialPing() {
         NetmapStream stream = newStream(position(1));
         stream.publish(new NetmapUpdate(history(1).get(1)));
-        stream.start("{\"ping\":1}\n".getBytes(StandardCharsets.UTF_8));
+        stream.start(new Revision(1));
         drain();
         assertEquals(1, received.size());
         assertTrue(received.get(0).startsWith("{\"signature\""));
@@ -221,13 +221,42 @@ class NetmapStreamTest {
         assertTrue(ended);
     }
 
+    /** Runs the keepalive timer as if the stream had been silent for this long. */
+    private static void keepAlive(NetmapStream stream, long revision, int silentSeconds) {
+        stream.keepAlive(new Revision(revision), System.nanoTime() + silentSeconds * 1_000_000_000L, age -> {});
+    }
+
+    @Test
+    void onlyANodeThatAskedForAQuietStreamIsToldOfLongerSilence() {
+        for (boolean quiet : new boolean[] {false, true}) {
+            NetmapStream stream = newStream(position(1));
+            assertFalse(stream.prober().onHeartbeat(true, quiet, System.nanoTime()));
+            keepAlive(stream, 1, 0);
+            drain();
+        }
+        assertEquals(List.of("{\"ping\":1}", "{\"ping\":1,\"next\":5}"), received);
+    }
+
+    @Test
+    void streamStopsBeingQuietWhenTheNodeIsNoLongerIdle() {
+        NetmapStream stream = newStream(position(1));
+        assertFalse(stream.prober().onHeartbeat(true, true, System.nanoTime()));
+        keepAlive(stream, 1, 0);
+        drain();
+        assertFalse(stream.prober().onHeartbeat(false, false, System.nanoTime()));
+        keepAlive(stream, 2, 5);
+        drain();
+        keepAlive(stream, 3, 2);
+        assertEquals(List.of("{\"ping\":1,\"next\":5}", "{\"ping\":2}", "{\"ping\":3}"), received);
+    }
+
     @Test
     void pingDoesNotDelayNetmapUpdate() {
         List<PublishedNetmap> history = history(1);
         NetmapStream stream = newStream(position(1));
-        stream.ping("{\"ping\":1}\n".getBytes(StandardCharsets.UTF_8), 0);
+        keepAlive(stream, 1, 3);
         stream.publish(new NetmapUpdate(history.get(1)));
-        stream.ping("{\"ping\":2}\n".getBytes(StandardCharsets.UTF_8), 0);
+        keepAlive(stream, 2, 3);
         drain();
         assertEquals(2, received.size(), "no ping should be sent while an update is pending: " + received);
         assertEquals("{\"ping\":1}", received.get(0));
