@@ -52,7 +52,8 @@ public final class ClusterLeaveClient {
         IdentityStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName != null) {
-            WireGuardBackend tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
+            WireGuardBackend tunnel =
+                    WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys());
             tunnel.tearDown();
             Set<Integer> ports = new AgentlessDeviceGateway(store, identity, InstantSource.system()).tearDown();
             NftablesFirewall firewall = new NftablesFirewall();

@@ -73,7 +73,7 @@ public final class ExitNodeSelector {
             // A missing netmap must not leave the host without internet access. A running agent restores the overlay's
             // rules.
             if (interfaceName != null) {
-                WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys())
+                WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys())
                         .applyRouting(RouteConfig.empty(Set.of(identity.mainPort(), identity.sparePort())));
             }
         }
@@ -96,7 +96,7 @@ public final class ExitNodeSelector {
         routing.loadExitNode(self);
         DesiredWireGuardState desired = networks.restrictToSupported(
                 DesiredTunnelStateFactory.of(netmap, self, store.keyStore().keys(), networks.attached()));
-        WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys())
+        WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys())
                 .applyRouting(routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
     }
 }

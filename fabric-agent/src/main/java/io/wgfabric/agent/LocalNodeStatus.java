@@ -120,7 +120,8 @@ public record LocalNodeStatus(
             throw new IOException("cannot read the tunnel status: this node was set up without a WireGuard interface");
         }
         Netmap netmap = netmap(store, identity);
-        WireGuardBackend tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
+        WireGuardBackend tunnel =
+                WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys());
         ObservedWireGuardState actual = tunnel.read();
         return new LocalNodeStatus(
                 identity.cluster(),

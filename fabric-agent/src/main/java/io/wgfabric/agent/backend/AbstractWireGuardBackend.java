@@ -80,6 +80,9 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
 
     abstract void create(String name);
 
+    /** Throws if the WireGuard implementation does not behave as the agent requires. */
+    void requireConformance() {}
+
     /** Throws if something on this host prevents creating the interface. */
     void requireCreatable(String name) {}
 

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -33,7 +34,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
 
     static final String DEFAULT_IMPLEMENTATION = "wireguard-go";
 
-    private static final Pattern VERSION = Pattern.compile(" v[0-9][0-9.]{0,31}$");
+    private static final Pattern VERSION = Pattern.compile("^wireguard-go( v[0-9][0-9.]{0,31})$");
     private static final Path SOCKET_DIRECTORY = Path.of("/var/run/wireguard");
     private static final int EADDRINUSE = 98;
 
@@ -46,6 +47,12 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(5);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    /** The results of {@link #version} by program and modification time. */
+    private static final Map<String, String> VERSIONS = new ConcurrentHashMap<>();
+
+    /** The implementations that have passed the conformance check in this process. */
+    private static final Set<String> CONFORMING = ConcurrentHashMap.newKeySet();
 
     private final ProcessRunner runner;
     private final Iproute2Client iproute;
@@ -125,6 +132,22 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     @Override
     void requireCreatable(String name) {
         requireSocketUnused(name);
+    }
+
+    /** Tests the implementation unless it identifies itself as wireguard-go, whose behavior is the requirement. */
+    @Override
+    void requireConformance() {
+        boolean isRunningWireGuardGo = hasWireGuardGoName(implementation)
+                && versionFile(mainInterface).toFile().length() > 0;
+        if (isRunningWireGuardGo || !version(runner, implementation).isEmpty() || CONFORMING.contains(implementation)) {
+            return;
+        }
+        Optional<String> defect = new UserspaceConformanceCheck(mainInterface, runner, implementation).findDefect();
+        if (defect.isPresent()) {
+            throw new NetworkConfigException("cannot use '" + implementation + "' because it " + defect.get() + ": "
+                    + WireGuardBackendFactory.UNSUPPORTED_REMEDY);
+        }
+        CONFORMING.add(implementation);
     }
 
     @Override
@@ -253,7 +276,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         }
     }
 
-    private static boolean pollUntil(Duration timeout, BooleanSupplier condition) {
+    static boolean pollUntil(Duration timeout, BooleanSupplier condition) {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadline || Thread.currentThread().isInterrupted()) {
@@ -273,14 +296,22 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         }
     }
 
+    private static boolean hasWireGuardGoName(String implementation) {
+        return Path.of(implementation).endsWith(DEFAULT_IMPLEMENTATION)
+                || implementation.equals(WireGuardBackendFactory.WIREGUARD_GO_2022);
+    }
+
     /** Returns the version of wireguard-go. Empty for other implementations, which may lack {@code --version}. */
     static String version(ProcessRunner runner, String implementation) {
-        if (!Path.of(implementation).endsWith(DEFAULT_IMPLEMENTATION)
-                && !implementation.equals(WireGuardBackendFactory.WIREGUARD_GO_2022)) {
+        if (!hasWireGuardGoName(implementation)) {
             return "";
         }
-        String output = runner.run(implementation, "--version").text();
-        Matcher matcher = VERSION.matcher(output.lines().findFirst().orElse(""));
-        return matcher.find() ? matcher.group() : "";
+        Path program = ProcessRunner.locate(implementation);
+        long modified = program == null ? 0 : program.toFile().lastModified();
+        return VERSIONS.computeIfAbsent(implementation + " " + modified, key -> {
+            String output = runner.run(implementation, "--version").text();
+            Matcher matcher = VERSION.matcher(output.lines().findFirst().orElse(""));
+            return matcher.find() ? matcher.group(1) : "";
+        });
     }
 }

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -32,6 +33,11 @@ public final class WireGuardBackendFactory {
      */
     public static final String WIREGUARD_GO_2022 = "wireguard-go-2022";
 
+    /** What to do about a userspace implementation that does not behave as the agent requires. */
+    public static final String UNSUPPORTED_REMEDY =
+            "run 'modprobe wireguard', or install the package wireguard-go and unset "
+                    + UserspaceWireGuardBackend.IMPLEMENTATION_VARIABLE;
+
     private WireGuardBackendFactory() {}
 
     /**
@@ -41,10 +47,27 @@ public final class WireGuardBackendFactory {
      *     number
      * @param ownKeys every public key that this node has ever configured. An existing interface with any other key is
      *     rejected, so a key must be stored before it is first applied.
-     * @throws NetworkConfigException if the host or this process's privileges do not support WireGuard
+     * @throws NetworkConfigException if the host or this process's privileges do not support WireGuard, or the userspace
+     *     implementation does not behave as the agent requires
      */
     public static WireGuardBackend open(String interfaceName, Set<PublicKey> ownKeys) {
+        AbstractWireGuardBackend backend = open(interfaceName, ownKeys, List.of(), selectImplementation(interfaceName));
+        backend.requireConformance();
+        return backend;
+    }
+
+    /** Like {@link #open(String, Set)}, but accepts any implementation. Use it to inspect or remove a configuration. */
+    public static WireGuardBackend openForMaintenance(String interfaceName, Set<PublicKey> ownKeys) {
         return open(interfaceName, ownKeys, List.of());
+    }
+
+    /**
+     * Tests a userspace implementation on temporary interfaces. Returns what it does wrong, as a phrase that follows its
+     * name, or empty if the agent can use it.
+     *
+     */
+    public static Optional<String> findDefect(String implementation) {
+        return new UserspaceConformanceCheck(implementation, new ProcessRunner(List.of()), implementation).findDefect();
     }
 
     /**
@@ -195,7 +218,7 @@ public final class WireGuardBackendFactory {
                         fields.length == 6 && fields[3].equals("00") && !overlayInterfaces.contains(fields[5]));
     }
 
-    static WireGuardBackend open(
+    static AbstractWireGuardBackend open(
             String interfaceName, Set<PublicKey> ownKeys, List<String> commandPrefix, String implementation) {
         InterfaceNames names = InterfaceNames.of(interfaceName);
         ProcessRunner runner = new ProcessRunner(commandPrefix);

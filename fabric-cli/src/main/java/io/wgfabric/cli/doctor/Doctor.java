@@ -95,6 +95,10 @@ final class Doctor {
         findings.add(finding);
     }
 
+    private void replace(DiagnosticResult finding) {
+        findings.replaceAll(earlier -> earlier.check().equals(finding.check()) ? finding : earlier);
+    }
+
     private static @Nullable ClientWithTrust connect(LocalNodeInfo installation) throws IOException {
         LocalNodeStore node = installation.node();
         if (node == null) {
@@ -110,6 +114,14 @@ final class Doctor {
         if (installation.hasTunnel()) {
             var capabilities = WireGuardBackendFactory.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
             findings.addAll(HostPrerequisiteChecks.checkPrograms(capabilities));
+            if (!capabilities.hasKernelSupport()
+                    && capabilities.hasIp()
+                    && capabilities.hasUserspace()
+                    && capabilities.version().isEmpty()
+                    && capabilities.hasTun()
+                    && HostFactsCollector.privileges().netAdmin()) {
+                checkConformance(capabilities.implementation());
+            }
             if (!capabilities.hasKernelSupport()) {
                 add(HostPrerequisiteChecks.checkInotify(HostFactsCollector.availableInotifyInstances(
                         HostPrerequisiteChecks.REQUIRED_INOTIFY_INSTANCES)));
@@ -128,6 +140,14 @@ final class Doctor {
                     "cannot inspect the data directory " + installation.dataDir(),
                     String.valueOf(e.getMessage())));
         }
+    }
+
+    private void checkConformance(String implementation) {
+        WireGuardBackendFactory.findDefect(implementation)
+                .ifPresent(defect -> replace(DiagnosticResult.failed(
+                        "wireguard",
+                        implementation + " is not supported because it " + defect,
+                        WireGuardBackendFactory.UNSUPPORTED_REMEDY)));
     }
 
     private void checkDefaultPorts() {
