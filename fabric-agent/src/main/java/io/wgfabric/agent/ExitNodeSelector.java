@@ -1,6 +1,8 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.firewall.NftablesFirewall;
+import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
@@ -37,8 +39,14 @@ public final class ExitNodeSelector {
                         () -> new IOException("cannot select the exit node: this node knows no peer with that name or "
                                 + "ID; see 'fabric node list'"));
         requireUsable(netmap, identity.node(), exit);
+        NodeId previous = store.hostSettings().selectedExitNode();
         store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(exit.id()));
-        apply(store, identity);
+        try {
+            apply(store, identity);
+        } catch (IOException e) {
+            store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(previous));
+            throw e;
+        }
         return exit;
     }
 
@@ -73,8 +81,7 @@ public final class ExitNodeSelector {
             // A missing netmap must not leave the host without internet access. A running agent restores the overlay's
             // rules.
             if (interfaceName != null) {
-                WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys())
-                        .applyRouting(RouteConfig.empty(Set.of(identity.mainPort(), identity.sparePort())));
+                apply(store, interfaceName, RouteConfig.empty(Set.of(identity.mainPort(), identity.sparePort())));
             }
         }
     }
@@ -96,7 +103,18 @@ public final class ExitNodeSelector {
         routing.loadExitNode(self);
         DesiredWireGuardState desired = networks.restrictToSupported(
                 DesiredTunnelStateFactory.of(netmap, self, store.keyStore().keys(), networks.attached()));
+        apply(
+                store,
+                interfaceName,
+                routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
+    }
+
+    private static void apply(LocalNodeStore store, String interfaceName, RouteConfig config) throws IOException {
+        String error = new OverlayTrafficLeakGuard(new NftablesFirewall(), interfaceName).applyOnce(config);
+        if (config.useExitNode() && !error.isEmpty()) {
+            throw new IOException("cannot redirect DNS queries to the exit node: " + error);
+        }
         WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys())
-                .applyRouting(routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
+                .applyRouting(config);
     }
 }

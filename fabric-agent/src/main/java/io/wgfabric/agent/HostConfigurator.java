@@ -57,6 +57,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
     private PacketFilter.@Nullable Config filterConfig;
     private @Nullable String filterError;
     private HostInterfaces host = HostInterfaces.NONE;
+    private RouteConfig.ExitDns exitDns = RouteConfig.ExitDns.NONE;
     private List<Prefix> advertisedRoutes = List.of();
     private @Nullable List<AccessRule> rules;
 
@@ -134,6 +135,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
 
     @Override
     public void applyLeakGuard(RouteConfig routeConfig) {
+        exitDns = routeConfig.exitDns();
         leakGuard.apply(routeConfig);
     }
 
@@ -141,7 +143,12 @@ final class HostConfigurator implements ReconcileLoop.Host {
     public void reconcile(Netmap netmap, Netmap.Member self, boolean hostInterfaces) throws IOException {
         ForwardingConfigurator.Config config = filterConfig(netmap, self).forwarding();
         forwarding.apply(config, host);
-        dns.reconcile(netmap, self, settings.isDnsEnabled());
+        dns.reconcile(
+                netmap,
+                self,
+                settings.isDnsEnabled(),
+                exitDns,
+                filterConfig(netmap, self).exitClients());
         if (hostInterfaces) {
             FirewallAllowRules exceptions = self.isGateway() ? gatewayExceptions : meshExceptions;
             exceptions.checkForChanges(firewall);

@@ -1,6 +1,8 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.client.ProxySettings;
+import io.wgfabric.agent.firewall.NftablesFirewall;
+import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeId;
@@ -10,6 +12,7 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.core.access.ClusterServices;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.io.IOException;
@@ -19,6 +22,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -88,7 +92,32 @@ final class RouteConfigFactory {
                 ports,
                 self.api() == null ? Set.of() : Set.of(port(self.api())),
                 managerEndpoints(netmap, self, managers),
-                exitNode != null);
+                exitNode != null,
+                exitDns(netmap, desired, managers));
+    }
+
+    private RouteConfig.ExitDns exitDns(Netmap netmap, DesiredWireGuardState desired, Collection<String> managers) {
+        if (exitNode == null) {
+            return RouteConfig.ExitDns.NONE;
+        }
+        if (!NftablesFirewall.isInstalled()) {
+            warnOnce("DNS queries to local servers bypass the exit node; install the package nftables");
+            return RouteConfig.ExitDns.NONE;
+        }
+        List<Endpoint> servers = netmap.member(exitNode).filter(DesiredTunnelStateFactory::isExitNode).stream()
+                .flatMap(exit -> exit.addresses().stream())
+                .filter(address -> desired.addresses().stream().anyMatch(own -> own.isV4() == address.isV4()))
+                .map(address -> new Endpoint(address, ClusterServices.DNS_PORT))
+                .toList();
+        List<String> names = nextHops(managers).stream()
+                .filter(hop -> parseLiteral(hop).isEmpty())
+                .map(hop -> UnderlayAddressFinder.hostOf(hop)
+                        .toLowerCase(Locale.ROOT)
+                        .replaceFirst("\\.$", ""))
+                .distinct()
+                .sorted()
+                .toList();
+        return new RouteConfig.ExitDns(servers, names);
     }
 
     static Set<Integer> ports(Member self) {

@@ -4,9 +4,11 @@ import static io.wgfabric.agent.dns.HostResolverConfig.DNS_PORT;
 
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
+import io.wgfabric.agent.wireguard.RouteConfig.ExitDns;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.storage.IdentityStore;
@@ -37,13 +39,18 @@ public final class DnsConfigurator {
     private static final long RETRY_NANOS = Duration.ofSeconds(15).toNanos();
 
     /** The DNS domains registered with the host's resolver for one interface. Recreating the interface drops them. */
-    private record ResolverRegistration(SystemDnsService resolver, int interfaceIndex, List<String> domains) {}
+    private record ResolverRegistration(
+            SystemDnsService resolver,
+            int interfaceIndex,
+            List<String> domains,
+            boolean defaultRoute,
+            List<Address> listenAddresses) {}
 
     private final String interfaceName;
     private final boolean managesHostDns;
     private final List<String> underlayHosts;
     private final HostNamePublisher names;
-    private final Map<Integer, DnsServer> servers = new HashMap<>();
+    private final Map<Endpoint, DnsServer> servers = new HashMap<>();
     private volatile DnsServer.@Nullable DnsConfig config;
     private volatile DnsServer.@Nullable DnsConfig deviceConfig;
     private @Nullable DnsServer deviceServer;
@@ -83,9 +90,12 @@ public final class DnsConfigurator {
     /**
      * Updates the hosts file, the DNS servers and the host's resolver to match the netmap.
      *
-     * @param enabled whether DNS is enabled on this host; a hub serves its spokes regardless
+     * @param enabled whether DNS is enabled on this host; a hub or exit node serves other nodes regardless
+     * @param exitDns the exit node that this host uses
+     * @param exitClients the sources that may use this node as an exit node
      */
-    public void reconcile(Netmap netmap, Netmap.Member self, boolean enabled) throws IOException {
+    public void reconcile(Netmap netmap, Netmap.Member self, boolean enabled, ExitDns exitDns, List<Prefix> exitClients)
+            throws IOException {
         String resolvConf = SystemDnsService.readResolvConf();
         String hostname =
                 managesHostDns ? String.join("", Files.readAllLines(HOSTNAME)).toLowerCase(Locale.ROOT) : "";
@@ -107,7 +117,8 @@ public final class DnsConfigurator {
         List<Endpoint> upstreams =
                 resolver == SystemDnsService.RESOLVCONF ? hostResolver.serversOtherThan(address) : List.of();
         boolean listed = hostResolver.servers().contains(new Endpoint(address, DNS_PORT));
-        config = new DnsServer.DnsConfig(netmap, upstreams, addresses, names);
+        var exitService = new DnsServer.ExitService(exitClients, hostResolver.serversOtherThan(address));
+        config = new DnsServer.DnsConfig(netmap, upstreams, addresses, names, exitDns, exitService);
         List<String> domains = Stream.of(
                         Stream.of(
                                 DnsServer.SEARCH_PREFIX + netmap.dnsOrDefault().domain()),
@@ -116,8 +127,13 @@ public final class DnsConfigurator {
                 .flatMap(Function.identity())
                 .distinct()
                 .toList();
-        ResolverRegistration desired =
-                new ResolverRegistration(resolver, link.getIndex(), enabled ? domains : List.of());
+        ResolverRegistration desired = new ResolverRegistration(
+                resolver,
+                link.getIndex(),
+                enabled ? domains : List.of(),
+                !exitDns.servers().isEmpty(),
+                // A redirected query keeps its address family.
+                exitClients.isEmpty() ? List.of() : addresses);
         boolean needsRetry = !lastError.isEmpty() || (enabled && resolver == SystemDnsService.RESOLVCONF && !listed);
         if (!desired.equals(registration) || (needsRetry && System.nanoTime() - lastAttemptNanos > RETRY_NANOS)) {
             register(desired, address);
@@ -133,7 +149,7 @@ public final class DnsConfigurator {
         }
         DnsServer.DnsConfig previous = config;
         if (previous != null) {
-            config = new DnsServer.DnsConfig(netmap, previous.upstreams(), previous.addresses(), names);
+            config = previous.withNetmap(netmap);
         }
     }
 
@@ -178,6 +194,9 @@ public final class DnsConfigurator {
         lastAttemptNanos = System.nanoTime();
         try {
             Endpoint server = listen(address, DnsServer.PORT);
+            for (Address other : desired.listenAddresses()) {
+                listen(other, DnsServer.PORT);
+            }
             if (previous != null && previous.resolver() != desired.resolver()) {
                 unregister(previous.resolver());
             }
@@ -186,8 +205,9 @@ public final class DnsConfigurator {
             } else {
                 Endpoint target =
                         desired.resolver() == SystemDnsService.RESOLVCONF ? listen(address, DNS_PORT) : server;
-                desired.resolver().register(interfaceName, target, desired.domains());
+                desired.resolver().register(interfaceName, target, desired.domains(), desired.defaultRoute());
             }
+
             lastError = "";
         } catch (IOException | NetworkConfigException e) {
             String message = "Cannot set up the DNS server on " + address + "; only names in " + HostsFile.DEFAULT_PATH
@@ -199,8 +219,8 @@ public final class DnsConfigurator {
 
     private Endpoint listen(Address address, int port) throws IOException {
         Endpoint endpoint = new Endpoint(address, port);
-        if (!servers.containsKey(port)) {
-            servers.put(port, new DnsServer(endpoint, () -> Objects.requireNonNull(config)));
+        if (!servers.containsKey(endpoint)) {
+            servers.put(endpoint, new DnsServer(endpoint, () -> Objects.requireNonNull(config)));
         }
         return endpoint;
     }
@@ -211,7 +231,11 @@ public final class DnsConfigurator {
         } catch (NetworkConfigException e) {
             LOGGER.log(Level.WARNING, e.getMessage());
         }
-        Optional.ofNullable(servers.remove(DNS_PORT)).ifPresent(DnsServer::close);
+        for (Endpoint endpoint : List.copyOf(servers.keySet())) {
+            if (endpoint.port() == DNS_PORT) {
+                Objects.requireNonNull(servers.remove(endpoint)).close();
+            }
+        }
     }
 
     /** Removes this node's DNS configuration from the host. This includes leftovers from another process. */

@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,7 @@ import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.Type;
 
 /**
- * Resolves DNS queries (RFC 1035 section 4). The local host and devices can resolve cluster names and, through upstream
+ * Resolves DNS queries (RFC 1035 section 4). The local host, devices and the clients of an exit node can resolve cluster names and, through upstream
  * servers, other names. Other nodes can resolve only cluster names. Thread-safe and non-blocking.
  */
 final class DnsResolver {
@@ -44,6 +45,9 @@ final class DnsResolver {
     private static final int MAX_CACHE_ENTRIES = 2_048;
     private static final Duration HUB_TIMEOUT = Duration.ofMillis(600);
     private static final Duration UPSTREAM_TIMEOUT = Duration.ofSeconds(2);
+
+    /** The record types that a validating resolver requests for a top-level domain. */
+    private static final Set<Integer> ZONE_TYPES = Set.of(Type.DS, Type.DNSKEY, Type.NS, Type.SOA);
 
     private final Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
 
@@ -83,10 +87,11 @@ final class DnsResolver {
         int maxUdpBytes = edns == null
                 ? MAX_NON_EDNS_BYTES
                 : Math.max(MAX_NON_EDNS_BYTES, Math.min(edns.getPayloadSize(), DnsServer.MAX_BYTES));
+        boolean exitClient = from != null && config.exitService().serves(from);
         CompletableFuture<Message> resolved =
                 requester == null && localZone.isShortName(query.getQuestion().getName())
                         ? resolveShortName(query, localZone, config)
-                        : resolve(query, localZone, requester, config);
+                        : resolve(query, localZone, requester, exitClient, config);
         return resolved.thenApply(response -> {
             // A hub or gateway also carries its clients' traffic, so both must have the address family.
             removeUnusable(response, config.netmap(), config.addresses());
@@ -124,7 +129,7 @@ final class DnsResolver {
         String label = question.getName().canonicalize().getLabelString(0);
         Name target = localZone.qualify(label);
         Message notFound = reply(query, Rcode.NXDOMAIN, List.of());
-        return resolve(Message.newQuery(question.withName(target)), localZone, null, config)
+        return resolve(Message.newQuery(question.withName(target)), localZone, null, false, config)
                 .thenCompose(response -> {
                     if (response.getRcode() != Rcode.NOERROR) {
                         return completedFuture(notFound);
@@ -138,7 +143,11 @@ final class DnsResolver {
     }
 
     private CompletableFuture<Message> resolve(
-            Message query, DnsZone localZone, @Nullable Member requester, DnsServer.DnsConfig config) {
+            Message query,
+            DnsZone localZone,
+            @Nullable Member requester,
+            boolean exitClient,
+            DnsServer.DnsConfig config) {
         Record question = query.getQuestion();
         Name name = question.getName();
         if (question.getDClass() != DClass.IN || question.getType() == Type.AXFR || question.getType() == Type.IXFR) {
@@ -147,16 +156,18 @@ final class DnsResolver {
         boolean taken = requester == null
                 && config.hostNames().isTaken(name.canonicalize().toString(true));
         List<Record> records = taken ? null : localZone.find(name, question.getType(), requester);
-        boolean recursive = requester == null || requester.isDevice();
+        boolean recursive = requester == null || requester.isDevice() || exitClient;
         List<Endpoint> upstream = recursive ? localZone.upstream(name) : List.of();
         if (records != null) {
             return completedFuture(reply(query, Rcode.NOERROR, records));
         }
         // Do not forward a single label: the host's resolver would find it in the hosts file, even for a node hidden
         // from the client.
-        boolean singleLabel = requester != null && requester.isDevice() && name.labels() == 2;
+        boolean singleLabel =
+                requester != null && recursive && name.labels() == 2 && !ZONE_TYPES.contains(question.getType());
         if (taken || (!localZone.owns(name) && !singleLabel)) {
-            List<Endpoint> servers = upstream.isEmpty() && recursive ? config.upstreams() : upstream;
+            List<Endpoint> servers =
+                    upstream.isEmpty() && recursive ? defaultServers(name, exitClient, config) : upstream;
             return servers.isEmpty()
                     ? completedFuture(reply(query, Rcode.REFUSED, List.of()))
                     : forward(query, servers, UPSTREAM_TIMEOUT);
@@ -168,6 +179,17 @@ final class DnsResolver {
         return local.thenCompose(response -> response.getRcode() == Rcode.NOERROR || upstream.isEmpty()
                 ? completedFuture(response)
                 : forward(query, upstream, UPSTREAM_TIMEOUT));
+    }
+
+    private static List<Endpoint> defaultServers(Name name, boolean exitClient, DnsServer.DnsConfig config) {
+        if (exitClient) {
+            return config.exitService().servers();
+        }
+        String text = name.canonicalize().toString();
+        boolean direct = config.exitDns().directNames().stream().anyMatch(prefix -> text.startsWith(prefix + "."));
+        return direct || config.exitDns().servers().isEmpty()
+                ? config.upstreams()
+                : config.exitDns().servers().subList(0, 1);
     }
 
     private synchronized Message cacheOrServeStale(Message query, Message response) {

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.dns;
 
+import io.wgfabric.agent.wireguard.RouteConfig.ExitDns;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
@@ -30,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves DNS on a node's overlay address. It responds to the local host over UDP and TCP, to spokes over UDP if the
- * node is a hub, and to devices on the gateways' shared address. Queries from other sources are dropped. The DNS
+ * node is a hub, to devices on the gateways' shared address, and to the clients of an exit node.
+ * Queries from other sources are dropped. The DNS
  * library is loaded on the first query. Thread-safe.
  */
 public final class DnsServer implements AutoCloseable {
@@ -65,8 +67,30 @@ public final class DnsServer implements AutoCloseable {
      * The data for answering DNS queries. Node names come from the netmap; other names go to upstream servers.
      *
      * @param addresses the overlay addresses that this host can use
+     * @param exitDns the exit node that this host uses
      */
-    record DnsConfig(Netmap netmap, List<Endpoint> upstreams, List<Address> addresses, HostNames hostNames) {}
+    record DnsConfig(
+            Netmap netmap,
+            List<Endpoint> upstreams,
+            List<Address> addresses,
+            HostNames hostNames,
+            ExitDns exitDns,
+            ExitService exitService) {
+        DnsConfig(Netmap netmap, List<Endpoint> upstreams, List<Address> addresses, HostNames hostNames) {
+            this(netmap, upstreams, addresses, hostNames, ExitDns.NONE, new ExitService(List.of(), List.of()));
+        }
+
+        DnsConfig withNetmap(Netmap newNetmap) {
+            return new DnsConfig(newNetmap, upstreams, addresses, hostNames, exitDns, exitService);
+        }
+    }
+
+    /** The clients for which an exit node resolves any name, and the host's servers to which it forwards their queries. */
+    record ExitService(List<Prefix> clients, List<Endpoint> servers) {
+        boolean serves(Address client) {
+            return clients.stream().anyMatch(prefix -> prefix.contains(client));
+        }
+    }
 
     private final Address bindAddress;
     private final Supplier<DnsConfig> config;
@@ -149,7 +173,7 @@ public final class DnsServer implements AutoCloseable {
         udpSocket.receive(packet);
         Address from = Address.of(packet.getAddress());
         DnsConfig current = config.get();
-        if (from.equals(bindAddress) || allowRemoteClient(current.netmap(), from)) {
+        if (from.equals(bindAddress) || allowRemoteClient(current, from)) {
             byte[] query = Arrays.copyOf(packet.getData(), packet.getLength());
             var unused = resolver()
                     .handle(query, current, from.equals(bindAddress) ? null : from, false)
@@ -163,13 +187,16 @@ public final class DnsServer implements AutoCloseable {
     }
 
     /**
-     * Returns whether to accept a DNS query from another overlay host. Only hubs and gateways accept such queries,
+     * Returns whether to accept a DNS query from another overlay host. Only hubs, gateways and exit nodes accept such queries,
      * subject to a rate limit.
      */
-    private boolean allowRemoteClient(Netmap netmap, Address from) {
+    private boolean allowRemoteClient(DnsConfig current, Address from) {
+        Netmap netmap = current.netmap();
         // The limiter treats an IPv6 /64 as one source, so pass the last four bytes as an IPv4 address.
         byte[] bytes = from.bytes();
-        return (isGatewayAddress(netmap) || (netmap.isHubAndSpoke() && netmap.spoke() == null))
+        return (isGatewayAddress(netmap)
+                        || current.exitService().serves(from)
+                        || (netmap.isHubAndSpoke() && netmap.spoke() == null))
                 && netmap.pools().stream().anyMatch(pool -> pool.contains(from))
                 && rateLimiter.tryAcquire(Address.of(Arrays.copyOfRange(bytes, bytes.length - 4, bytes.length))
                         .toString());
@@ -188,9 +215,10 @@ public final class DnsServer implements AutoCloseable {
     private void accept() throws IOException {
         Socket socket = tcpSocket.accept();
         Address from = Address.of(socket.getInetAddress());
-        Netmap netmap = config.get().netmap();
-        if ((from.equals(bindAddress) || (isGatewayAddress(netmap) && allowRemoteClient(netmap, from)))
-                && connections.tryAcquire()) {
+        DnsConfig current = config.get();
+        boolean servesTcp =
+                isGatewayAddress(current.netmap()) || current.exitService().serves(from);
+        if ((from.equals(bindAddress) || (servesTcp && allowRemoteClient(current, from))) && connections.tryAcquire()) {
             daemon(() -> serveConnection(socket, from.equals(bindAddress) ? null : from));
         } else {
             socket.close();

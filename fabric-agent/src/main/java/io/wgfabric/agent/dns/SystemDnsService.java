@@ -57,13 +57,15 @@ enum SystemDnsService {
      * Registers the agent's DNS server with this resolver.
      *
      * @param domains the overlay's search domain, followed by all other domains that the server handles
+     * @param defaultRoute whether the server also receives other queries. A resolver needs this to reach an exit node if
+     *     its own queries are bound to an interface, and so cannot be redirected.
      * @throws NetworkConfigException if the resolver rejects the configuration
      */
-    public void register(String interfaceName, Endpoint server, List<String> domains) {
+    public void register(String interfaceName, Endpoint server, List<String> domains, boolean defaultRoute) {
         switch (this) {
             case RESOLVED -> {
                 // Set the server last. Until default-route is off, it would receive all queries.
-                run("", "resolvectl default-route " + interfaceName + " no");
+                run("", "resolvectl default-route " + interfaceName + (defaultRoute ? " yes" : " no"));
                 run("", "resolvectl domain " + interfaceName + " " + String.join(" ~", domains));
                 run("", "resolvectl dnssec " + interfaceName + " no");
                 run("", "resolvectl dnsovertls " + interfaceName + " no");
@@ -71,7 +73,10 @@ enum SystemDnsService {
             }
             case NETWORK_MANAGER -> {
                 String target = server.address() + "#" + server.port();
-                configureDnsmasq(interfaceName, "server=/" + String.join("/", domains) + "/" + target + "\n");
+                configureDnsmasq(
+                        interfaceName,
+                        "server=/" + String.join("/", domains) + "/" + target + "\n"
+                                + (defaultRoute ? "server=" + target + "\n" : ""));
             }
             case RESOLVCONF -> {
                 String entry = "nameserver " + server.address() + "\nsearch " + domains.get(0) + "\n";

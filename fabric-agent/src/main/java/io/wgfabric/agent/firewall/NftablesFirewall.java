@@ -51,7 +51,7 @@ public final class NftablesFirewall {
         });
     }
 
-    static boolean isInstalled() {
+    public static boolean isInstalled() {
         return ProcessRunner.locate(NFT) != null;
     }
 
@@ -90,7 +90,8 @@ public final class NftablesFirewall {
         return error;
     }
 
-    private String ensureLoaded(String table, String rules) {
+    /** Like {@link #apply}, but starts no process that guards the table afterwards. */
+    String ensureLoaded(String table, String rules) {
         if (!isInstalled()) {
             return "nft is not installed (package nftables)";
         }

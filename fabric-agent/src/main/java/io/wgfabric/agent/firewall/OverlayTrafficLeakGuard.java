@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Drops packets with overlay addresses on non-overlay interfaces. Inbound, such a source address is forged. Outbound,
  * {@code PolicyRoutingRules} routes them into the overlay, but another VPN can insert its routes first and would receive
- * them until the agent repairs the routing. Underlay addresses that lie in a pool are exempt. Does nothing if nft is not
+ * them until the agent repairs the routing. Underlay addresses that lie in a pool are exempt.
+ * With an exit node, it also {@linkplain ExitDnsRenderer redirects DNS queries}.
+ * Does nothing if nft is not
  * installed. Not thread-safe.
  */
 public final class OverlayTrafficLeakGuard {
@@ -50,15 +52,32 @@ public final class OverlayTrafficLeakGuard {
         }
     }
 
+    /**
+     * Like {@link #apply}, for a process that does not keep running.
+     *
+     * @return the reason why the rules are not active; empty on success
+     */
+    public String applyOnce(RouteConfig config) {
+        String rules = renderRules(config);
+        if (rules.isEmpty()) {
+            firewall.delete(table);
+            return "";
+        }
+        return firewall.ensureLoaded(table, rules);
+    }
+
     /** Returns the body of the nftables table, or an empty string if no rules are needed. */
     String renderRules(RouteConfig config) {
-        if (config.pools(true).isEmpty() && config.pools(false).isEmpty()) {
+        if (config.pools(true).isEmpty() && config.pools(false).isEmpty() && !config.useExitNode()) {
             return "";
         }
         NftablesTable rules = new NftablesTable();
         Chain inbound = rules.hook("prerouting", PacketFilterRenderer.BEFORE_NAT + 10);
         addRules(rules, inbound, config, "iifname", "dport", "saddr");
         addRules(rules, rules.hook("postrouting", 0), config, "oifname", "sport", "daddr");
+        if (config.useExitNode()) {
+            ExitDnsRenderer.render(rules, config, interfaces);
+        }
         return rules.render();
     }
 

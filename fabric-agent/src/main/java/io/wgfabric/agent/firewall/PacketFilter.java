@@ -50,6 +50,21 @@ public final class PacketFilter {
             return Stream.concat(addresses.stream(), gatewayAddresses.stream()).toList();
         }
 
+        /** Returns the sources that may use this node as an exit node, on any port. Empty if it is not one. */
+        public List<Prefix> exitClients() {
+            if (!forwarding.isExit(true) && !forwarding.isExit(false)) {
+                return List.of();
+            }
+            return policy == null
+                    ? pools()
+                    : policy.rules().stream()
+                            .filter(rule ->
+                                    rule.to() != null && rule.to().stream().anyMatch(prefix -> prefix.length() == 0))
+                            .flatMap(rule -> rule.from().stream())
+                            .distinct()
+                            .toList();
+        }
+
         /** Returns the addresses of all nodes and approved subnets. */
         List<Prefix> overlayPrefixes() {
             return Stream.concat(forwarding.remotePrefixes().stream(), forwarding.sites().stream())

@@ -82,6 +82,10 @@ final class PolicyChainRenderer {
         chain.add(
                 server(config.gatewayAddresses()),
                 "meta l4proto { tcp, udp } th " + direction.serverPort + " 53 accept");
+        chain.add(
+                server(config.addresses()),
+                client(config.exitClients()),
+                "meta l4proto { tcp, udp } th " + direction.serverPort + " " + ClusterServices.DNS_PORT + " accept");
         chain.add(server(config.devices()), "return");
         chain.add(
                 client(config.pools()),

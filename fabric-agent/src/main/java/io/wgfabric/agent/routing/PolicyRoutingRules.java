@@ -350,6 +350,10 @@ public final class PolicyRoutingRules {
                     rules.add(new Rule(PREF_EXIT_BYPASS, match + " goto " + PREF_EXIT_END));
                 }
             }
+            if (!config.exitDns().directNames().isEmpty()) {
+                // The leak guard redirects the queries for all other names.
+                rules.add(new Rule(PREF_EXIT_BYPASS, "from all iif lo ipproto 17 dport 53 goto " + PREF_EXIT_END));
+            }
             rules.add(new Rule(PREF_EXIT_LOCAL_ROUTES, "from all lookup main suppress_prefixlength 0"));
             rules.add(new Rule(PREF_EXIT_LOOKUP, "from all lookup " + EXIT_TABLE));
         }

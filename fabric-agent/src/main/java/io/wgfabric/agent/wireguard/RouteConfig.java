@@ -20,6 +20,7 @@ import java.util.TreeSet;
  * @param apiPorts the TCP ports on which this host serves as a manager
  * @param managers the managers' underlay endpoints
  * @param useExitNode whether traffic without a more specific route must use an exit node or be dropped
+ * @param exitDns where DNS queries go while an exit node is in use
  */
 public record RouteConfig(
         List<Address> addresses,
@@ -30,7 +31,23 @@ public record RouteConfig(
         Set<Integer> wireGuardPorts,
         Set<Integer> apiPorts,
         Set<Endpoint> managers,
-        boolean useExitNode) {
+        boolean useExitNode,
+        ExitDns exitDns) {
+    /**
+     * The destinations of a host's DNS queries while it uses an exit node.
+     *
+     * @param servers the exit node's DNS servers, at most one per family; empty if there is no usable exit node
+     * @param directNames the names of the managers or their proxy, which the host's own servers must resolve so that the
+     *     agent can recover while the exit node is down; in lower case and without a trailing dot
+     */
+    public record ExitDns(List<Endpoint> servers, List<String> directNames) {
+        public static final ExitDns NONE = new ExitDns(List.of(), List.of());
+
+        public ExitDns {
+            servers = List.copyOf(servers);
+            directNames = List.copyOf(directNames);
+        }
+    }
 
     public RouteConfig {
         addresses = List.copyOf(addresses);
@@ -62,7 +79,8 @@ public record RouteConfig(
                 wireGuardPorts,
                 apiPorts,
                 managers,
-                useExitNode);
+                useExitNode,
+                ExitDns.NONE);
     }
 
     private static <T extends Comparable<T>> Set<T> sorted(Collection<T> values) {

@@ -105,7 +105,8 @@ final class AgentCdsTrainingRun {
                             Set.of(1),
                             Set.of(),
                             Set.of(),
-                            false));
+                            false,
+                            RouteConfig.ExitDns.NONE));
         } catch (NetworkConfigException e) {
             // Expected. The classes loaded so far are archived.
         }
