@@ -90,8 +90,16 @@ public final class PolicyRoutingRules {
     /** The {@code ip route} options for an unreachable route. The high metric lets WireGuard routes win. */
     private static final String UNREACHABLE_SUFFIX = " metric 20000 proto kernel table ";
 
+    /**
+     * A rule without effect. The reverse path filter sees a packet's ports only if some rule matches a protocol or port
+     * without {@code iif lo}. Otherwise it would drop the replies to packets that bypass a route because of their port.
+     */
+    private static final String ENABLE_PORT_MATCHING = "from all ipproto 17 nop";
+
     private static final Pattern RULE = Pattern.compile("^(\\d+):\\s+(.*?)(?: \\[unresolved])?$");
     private static final Pattern UNREACHABLE_ROUTE = Pattern.compile("^unreachable (\\S+).*");
+    private static final Pattern ON_LINK_GATEWAY =
+            Pattern.compile("^(?:default|nexthop) .*via ([0-9.]+) .*\\bonlink\\b.*");
     private static final Pattern WIREGUARD_BYPASS_RULE =
             Pattern.compile("ipproto 17 sport (\\d+) goto " + PREF_OVERLAY_END);
     private static final Path PROC_IF_INET6 = Path.of("/proc/net/if_inet6");
@@ -124,15 +132,19 @@ public final class PolicyRoutingRules {
      * @param rules the rules at the agent's priorities
      * @param unreachable the prefixes with an unreachable route in the agent's tables; a /0 is in the exit node table
      * @param foreignRules all other rules except the one at priority 0, in order
+     * @param onLinkGateways the gateways of the main table's default routes that are in none of the host's subnets
      */
-    record RoutingState(Set<Rule> rules, Set<Prefix> unreachable, List<Rule> foreignRules) {
+    record RoutingState(
+            Set<Rule> rules, Set<Prefix> unreachable, List<Rule> foreignRules, Set<Address> onLinkGateways) {
         static RoutingState parse(String text, boolean v4) {
             Set<Rule> rules = new LinkedHashSet<>();
             List<Rule> foreignRules = new ArrayList<>();
             Set<Prefix> unreachable = new TreeSet<>();
+            Set<Address> gateways = new TreeSet<>();
             for (String line : text.lines().map(String::strip).toList()) {
                 Matcher rule = RULE.matcher(line);
                 Matcher route = UNREACHABLE_ROUTE.matcher(line);
+                Matcher gateway = ON_LINK_GATEWAY.matcher(line);
                 if (rule.matches()) {
                     Rule parsed = new Rule(Integer.parseInt(rule.group(1)), normalize(rule.group(2)));
                     if (OWN_PRIORITIES.contains(parsed.priority())) {
@@ -142,9 +154,11 @@ public final class PolicyRoutingRules {
                     }
                 } else if (route.matches()) {
                     unreachable.add(parsePrefix(route.group(1), v4));
+                } else if (gateway.matches()) {
+                    gateways.add(Address.parse(gateway.group(1)));
                 }
             }
-            return new RoutingState(rules, unreachable, foreignRules);
+            return new RoutingState(rules, unreachable, foreignRules, gateways);
         }
 
         /**
@@ -200,7 +214,7 @@ public final class PolicyRoutingRules {
     public boolean apply(RouteConfig config) {
         boolean activated = false;
         for (boolean v4 : Files.exists(PROC_IF_INET6) ? new boolean[] {true, false} : new boolean[] {true}) {
-            RoutingState state = show(v4);
+            RoutingState state = show(config, v4);
             // Claim the port rules, which an earlier agent process may have added, so that they can be removed later.
             Set<Rule> bypassRules = new HashSet<>();
             addWireGuardBypass(config, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, bypassRules);
@@ -210,7 +224,7 @@ public final class PolicyRoutingRules {
                 changes.stream().map(PolicyRoutingRules::changeKey).forEach(ownChanges::add);
                 ProcessRunner.Result result = run(v4, changes);
                 // Another process of this node may have made the same changes concurrently.
-                if (!diff(config, v4, show(v4), ownChanges, interfaces).isEmpty()) {
+                if (!diff(config, v4, show(config, v4), ownChanges, interfaces).isEmpty()) {
                     Iproute2Client.checkSuccess(result, "cannot update the policy routing rules");
                     throw new NetworkConfigException("the kernel did not install the policy routing rules"
                             + " as requested: Linux 4.17 or newer is required");
@@ -222,9 +236,12 @@ public final class PolicyRoutingRules {
         return activated;
     }
 
-    private RoutingState show(boolean v4) {
-        List<String> queries =
-                List.of("rule show", "route show table " + OVERLAY_TABLE, "route show table " + EXIT_TABLE);
+    private RoutingState show(RouteConfig config, boolean v4) {
+        List<String> queries = new ArrayList<>(
+                List.of("rule show", "route show table " + OVERLAY_TABLE, "route show table " + EXIT_TABLE));
+        if (config.useExitNode() && v4) {
+            queries.add("route show default");
+        }
         ProcessRunner.Result result = run(v4, queries);
         if (!result.text().contains("lookup")) {
             Iproute2Client.checkSuccess(result, "cannot list the policy routing rules");
@@ -250,7 +267,7 @@ public final class PolicyRoutingRules {
     static List<String> diff(
             RouteConfig config, boolean v4, RoutingState state, Set<String> ownChanges, List<String> interfaces) {
         Set<Prefix> unreachable = unreachablePrefixes(config, v4);
-        Set<Rule> desired = desiredRules(config, v4, interfaces);
+        Set<Rule> desired = desiredRules(config, v4, interfaces, state.onLinkGateways());
         boolean soleOwner = state.rules().stream().allMatch(rule -> mayBeOwnRule(rule, config.wireGuardPorts()));
         List<String> changes = new ArrayList<>();
         unreachable.stream()
@@ -283,7 +300,8 @@ public final class PolicyRoutingRules {
 
     /** Returns whether the change affects a rule that all clusters on this host share. */
     private static boolean isShared(String change) {
-        return change.contains(" pref " + PREF_OVERLAY_LOOKUP + ' ')
+        return change.endsWith(ENABLE_PORT_MATCHING)
+                || change.contains(" pref " + PREF_OVERLAY_LOOKUP + ' ')
                 || change.contains(" pref " + PREF_OVERLAY_END + ' ');
     }
 
@@ -305,12 +323,16 @@ public final class PolicyRoutingRules {
      * lookups last. The manager bypass is not limited to TCP, because the agent uses a UDP socket to find its source
      * address toward a manager.
      */
-    private static Set<Rule> desiredRules(RouteConfig config, boolean v4, List<String> interfaces) {
+    private static Set<Rule> desiredRules(
+            RouteConfig config, boolean v4, List<String> interfaces, Set<Address> onLinkGateways) {
         List<Prefix> overlayPrefixes = Stream.concat(config.pools(v4).stream(), config.remoteSubnets(v4).stream())
                 .toList();
         Set<Rule> rules = new LinkedHashSet<>();
         if (!overlayPrefixes.isEmpty()) {
             rules.add(new Rule(PREF_OVERLAY_END, "from all nop"));
+            if (!config.remoteSubnets(v4).isEmpty()) {
+                rules.add(new Rule(PREF_WIREGUARD_BYPASS, ENABLE_PORT_MATCHING));
+            }
             addWireGuardBypass(config, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, rules);
             Stream.concat(AddressRanges.NON_ROUTABLE.stream(), AddressRanges.METADATA.stream())
                     .filter(range -> config.remoteSubnets(v4).stream().anyMatch(range::overlaps))
@@ -340,6 +362,7 @@ public final class PolicyRoutingRules {
         }
         if (config.useExitNode()) {
             rules.add(new Rule(PREF_EXIT_END, "from all nop"));
+            rules.add(new Rule(PREF_EXIT_BYPASS, ENABLE_PORT_MATCHING));
             addWireGuardBypass(config, PREF_EXIT_BYPASS, PREF_EXIT_END, rules);
             AddressRanges.METADATA.stream()
                     .filter(range -> range.isV4() == v4)
@@ -350,6 +373,9 @@ public final class PolicyRoutingRules {
                     rules.add(new Rule(PREF_EXIT_BYPASS, match + " goto " + PREF_EXIT_END));
                 }
             }
+            // A strict reverse path filter would drop the gateway's ARP requests if the route to it led into the
+            // tunnel.
+            onLinkGateways.forEach(gateway -> rules.add(bypass(gateway.toPrefix(), PREF_EXIT_BYPASS, PREF_EXIT_END)));
             if (!config.exitDns().directNames().isEmpty()) {
                 // The leak guard redirects the queries for all other names.
                 rules.add(new Rule(PREF_EXIT_BYPASS, "from all iif lo ipproto 17 dport 53 goto " + PREF_EXIT_END));

@@ -34,6 +34,7 @@ class PolicyRoutingRulesTest {
     private static final String INSTALLED_RULES = """
             0:\tfrom all lookup local
             181:\tfrom all iif lo ipproto udp sport 51820 goto 189
+            181:\tfrom all ipproto udp nop
             182:\tfrom 10.9.0.1 lookup 5181
             183:\tfrom all to 10.77.0.11 iif lo goto 189
             184:\tfrom all to 10.77.0.0/16 lookup main suppress_prefixlength 15
@@ -89,8 +90,10 @@ class PolicyRoutingRulesTest {
                         "rule del pref 180 not from all fwmark 0xca6c lookup 51820",
                         "rule add pref 32764 from all lookup main suppress_prefixlength 0",
                         "rule del pref 179 from all lookup main suppress_prefixlength 0"),
-                changes(routeConfig(false, "10.77.0.0/16"), INSTALLED_RULES.replace("181:", wgQuickRules + "181:")));
-        String withExplicitPriority = INSTALLED_RULES.replace("181:", "100:\tfrom 192.0.2.1 lookup 7\n181:");
+                changes(
+                        routeConfig(false, "10.77.0.0/16"),
+                        INSTALLED_RULES.replaceFirst("181:", wgQuickRules + "181:")));
+        String withExplicitPriority = INSTALLED_RULES.replaceFirst("181:", "100:\tfrom 192.0.2.1 lookup 7\n181:");
         assertEquals(List.of(), changes(routeConfig(false, "10.77.0.0/16"), withExplicitPriority));
     }
 
@@ -105,13 +108,14 @@ class PolicyRoutingRulesTest {
     void removesOnlyObsoleteRules() {
         assertEquals(
                 List.of(
+                        "rule del pref 181 from all ipproto 17 nop",
                         "rule del pref 183 from all to 10.77.0.11 iif lo goto 189",
                         "rule del pref 184 from all to 10.77.0.0/16 lookup main suppress_prefixlength 15",
                         "route del unreachable 10.77.0.0/16 metric 20000 proto kernel table 5181"),
                 changes(routeConfig(false), INSTALLED_RULES));
         List<String> all = changes(RouteConfig.empty(Set.of(51820)), INSTALLED_RULES);
         assertEquals("rule del pref 185 from all lookup 5181", all.get(0));
-        assertEquals(8, all.size(), all::toString);
+        assertEquals(9, all.size(), all::toString);
         assertEquals(List.of(), changes(RouteConfig.empty(Set.of(51820)), DEFAULT_RULES));
     }
 

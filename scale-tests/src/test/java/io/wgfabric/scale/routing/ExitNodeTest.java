@@ -150,7 +150,17 @@ final class ExitNodeTest extends NamespaceTestBase {
         table.addRow("exit node reconnected", awaitInternetReachable());
     }
 
+    /** The filter must accept the managers' replies, and ARP requests from a gateway outside the peer's subnets. */
     @Order(4)
+    @Test
+    void strictReversePathFilterKeepsManagersReachable() {
+        host.sh("for each in all eth0; do echo 1 >/proc/sys/net/ipv4/conf/$each/rp_filter; done");
+        network.backbone().sh("ip neigh flush to $1", host.address());
+        assertTrue(receivesNetmapUpdate(List.of(peer)));
+        awaitInternetReachable();
+    }
+
+    @Order(5)
     @Test
     void blocksInternetWhileInterfaceIsMissing() {
         host.powerOff();
@@ -159,7 +169,7 @@ final class ExitNodeTest extends NamespaceTestBase {
         table.addRow("agent and interface killed and restarted", awaitInternetReachable());
     }
 
-    @Order(5)
+    @Order(6)
     @Test
     void blocksInternetWhileExitNodeIsUnapproved() {
         approveRoutes(exitNode, "none");
@@ -168,7 +178,7 @@ final class ExitNodeTest extends NamespaceTestBase {
         awaitInternetReachable();
     }
 
-    @Order(6)
+    @Order(7)
     @Test
     void blocksInternetWhilePeerIsQuarantined() {
         cluster.runCliJson("node", "quarantine", peer.name(), "--reason", "suspicious traffic");
@@ -177,7 +187,7 @@ final class ExitNodeTest extends NamespaceTestBase {
         table.addRow("peer released from quarantine", awaitInternetReachable());
     }
 
-    @Order(7)
+    @Order(8)
     @Test
     void deselectingExitNodeRestoresDefaultRoute() {
         peer.runCli("peer", "exit-node", "off");
@@ -188,7 +198,7 @@ final class ExitNodeTest extends NamespaceTestBase {
         leakBaseline = host.countedPackets("lab-leak");
     }
 
-    @Order(8)
+    @Order(9)
     @Test
     void leavingRemovesRoutingRules() {
         selectExitNode();
