@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -69,7 +70,8 @@ final class UserspaceConformanceCheck {
         PrivateKey responderKey = PrivateKey.generate(random);
         PublicKey peer = initiatorKey.publicKey();
         configure(responder, responderKey, List.of());
-        if (!responderKey.publicKey().equals(backend.readState(responder).publicKey())) {
+        if (!Objects.equals(
+                responderKey.publicKey(), backend.readState(responder).publicKey())) {
             return Optional.of("does not report its private key");
         }
         if (!update(responder, peer)
