@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -24,12 +25,17 @@ import tools.jackson.core.JacksonException;
  * reached. A fast clock cannot advance it while a majority is correct. Of two clocks the earlier one wins, because
  * stalled time can be fixed but expiry cannot be undone.
  *
- * <p>Each manager broadcasts its wall-clock time once per second and extrapolates the others' times with a monotonic
- * clock. Thread-safe.
+ * <p>Each manager broadcasts its wall-clock time and extrapolates the others' times with a monotonic clock. Thread-safe.
  */
 public final class ClusterClock implements InstantSource {
-    /** The interval between a manager's time broadcasts. */
-    public static final Duration BROADCAST_INTERVAL = Duration.ofSeconds(1);
+    /** The interval between calls of {@link #tick}. */
+    public static final Duration TICK_INTERVAL = Duration.ofSeconds(1);
+
+    /** The number of ticks after which the time is sent although the others can extrapolate it. */
+    static final int RESEND_TICKS = 10;
+
+    /** The smallest step of the local wall clock that the other managers learn of at once. */
+    private static final Duration MIN_STEP = Duration.ofMillis(100);
 
     /** The maximum tolerated clock skew between managers. Message delay cannot explain a larger difference. */
     public static final Duration MAX_SKEW = Duration.ofSeconds(5);
@@ -64,6 +70,11 @@ public final class ClusterClock implements InstantSource {
     private @Nullable Duration uptimeOffset;
 
     private int skewedCount;
+
+    // The circumstances of the last broadcast.
+    private Duration sentOffset = Duration.ZERO;
+    private Set<String> sentTo = Set.of();
+    private int ticksSinceSent;
 
     public ClusterClock(InstantSource wallClock, InstantSource monotonicClock, ReplicatedLog log) {
         this(wallClock, monotonicClock, log::status, log::broadcast);
@@ -158,13 +169,29 @@ public final class ClusterClock implements InstantSource {
         return new ClockReadings(readings, status.voters().size() / 2 + 1);
     }
 
-    /** Broadcasts this host's time to the other managers and logs a warning if its clock is skewed. */
-    public void broadcastTime() {
+    /**
+     * Broadcasts this host's time if the other managers may not know it, and logs a warning if its clock is skewed.
+     * Called by one thread at a time.
+     */
+    public void tick() {
         RaftMemberStatus status = this.status.get();
         offsets.keySet().retainAll(status.voters());
-        if (status.connected().size() > 1) {
-            broadcast.accept(JsonRecordCodec.write(
-                    new ClockMessage(wallClock.instant(), readClocks().hasQuorum() ? null : true)));
+        Instant now = wallClock.instant();
+        Duration offset = Duration.between(monotonicClock.instant(), now);
+        // A member discards the time of a manager that is not a voter yet.
+        boolean complete = status.voters().containsAll(status.connected())
+                && status.connected().stream()
+                        .allMatch(member -> member.equals(status.self()) || offsets.containsKey(member));
+        boolean due = ++ticksSinceSent >= RESEND_TICKS
+                || !complete
+                || !status.connected().equals(sentTo)
+                || offset.minus(sentOffset).abs().compareTo(MIN_STEP) >= 0;
+        if (due && status.connected().size() > 1) {
+            broadcast.accept(
+                    JsonRecordCodec.write(new ClockMessage(now, readClocks().hasQuorum() ? null : true)));
+            sentOffset = offset;
+            sentTo = complete ? status.connected() : Set.of();
+            ticksSinceSent = 0;
         }
         Duration skew = skew().orElse(Duration.ZERO);
         if (skew.abs().compareTo(MAX_SKEW) <= 0) {

@@ -142,7 +142,7 @@ public final class FabricStateReplica implements Fabric {
         log.onBroadcast(fabric::dispatchDatagram);
         log.start(fabric.new StateApplier());
         var unused = fabric.notifier.scheduleWithFixedDelay(
-                fabric::tick, 0, ClusterClock.BROADCAST_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+                fabric::tick, 0, ClusterClock.TICK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         return fabric;
     }
 
@@ -170,7 +170,7 @@ public final class FabricStateReplica implements Fabric {
     private void tick() {
         try {
             compareWithOtherReplicas();
-            clock.broadcastTime();
+            clock.tick();
         } catch (RuntimeException e) {
             LOGGER.log(Level.DEBUG, "Failed to exchange fingerprints and time with the other managers; retrying", e);
         }

@@ -27,6 +27,7 @@ class ClusterClockTest {
     private final Map<String, Duration> skew = new LinkedHashMap<>();
     private final Map<String, ClusterClock> clocks = new LinkedHashMap<>();
     private Instant now = START;
+    private int datagrams;
 
     private void createManagers(int count) {
         TreeSet<String> voters = new TreeSet<>();
@@ -54,11 +55,12 @@ class ClusterClockTest {
     }
 
     private void deliver(String sender, byte[] datagram) {
+        datagrams++;
         clocks.forEach((id, clock) -> assertTrue(id.equals(sender) || clock.receive(sender, datagram)));
     }
 
     private void broadcastAll() {
-        List.copyOf(clocks.values()).forEach(ClusterClock::broadcastTime);
+        List.copyOf(clocks.values()).forEach(ClusterClock::tick);
     }
 
     private ClusterClock clock(String id) {
@@ -119,8 +121,21 @@ class ClusterClockTest {
         createManagers(3);
         assertEquals(Optional.empty(), clock("m1").clusterTime());
         assertEquals(now, clock("m1").instant());
-        clock("m1").broadcastTime();
+        clock("m1").tick();
         assertEquals(Optional.of(now), clock("m1").clusterTime());
+    }
+
+    @Test
+    void steadyClocksAreRarelySent() {
+        createManagers(3);
+        broadcastAll();
+        broadcastAll();
+        datagrams = 0;
+        for (int i = 0; i < 2 * ClusterClock.RESEND_TICKS; i++) {
+            now = now.plus(ClusterClock.TICK_INTERVAL);
+            broadcastAll();
+        }
+        assertEquals(2 * 3, datagrams);
     }
 
     @Test

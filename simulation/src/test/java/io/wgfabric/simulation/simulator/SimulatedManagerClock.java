@@ -71,7 +71,7 @@ final class SimulatedManagerClock {
     void tick() {
         if (cluster.now() - lastBroadcastMillis >= BROADCAST_INTERVAL_MILLIS) {
             lastBroadcastMillis = cluster.now();
-            clusterClock.broadcastTime();
+            clusterClock.tick();
         }
     }
 
