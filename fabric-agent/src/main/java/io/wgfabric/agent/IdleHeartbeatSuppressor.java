@@ -23,7 +23,10 @@ final class IdleHeartbeatSuppressor {
     private int count;
 
     private int skipped;
+
+    /** The number of the last heartbeat that a second manager got. None is skipped before the first copy. */
     private int lastCopy;
+
     private long idlePeriod;
 
     /** The status sent in the last heartbeat. Null if the manager did not allow skipping heartbeats. */
@@ -39,6 +42,7 @@ final class IdleHeartbeatSuppressor {
      */
     boolean trySkip(long openStream, Supplier<Heartbeat> status) {
         if (lastStatus == null
+                || lastCopy == 0
                 || openStream != stream
                 || skipped + 1 >= idlePeriod
                 || !lastStatus.equals(status.get())) {
@@ -61,7 +65,7 @@ final class IdleHeartbeatSuppressor {
 
     /** Returns whether a second manager should get this heartbeat too, and if so, assumes that it does. */
     boolean tryCopy() {
-        if (count + 1 - lastCopy < (isIdle() ? IDLE_COPY_PERIOD : COPY_PERIOD)) {
+        if (count + 1 - lastCopy < (isIdle() && lastCopy > 0 ? IDLE_COPY_PERIOD : COPY_PERIOD)) {
             return false;
         }
         lastCopy = count + 1;

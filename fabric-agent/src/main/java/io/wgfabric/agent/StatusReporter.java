@@ -192,10 +192,11 @@ final class StatusReporter {
             return;
         }
         try {
-            if (renewer.renewIfDue()) {
+            boolean skip = periodic && suppressor.trySkip(receiver.currentStream(), this::stableStatus);
+            if ((!skip || suppressor.isHalfway()) && renewer.renewIfDue()) {
                 receiver.reopen();
             }
-            if (periodic && suppressor.trySkip(receiver.currentStream(), this::stableStatus)) {
+            if (skip) {
                 lastContact = clock.instant();
                 if (suppressor.isHalfway()) {
                     endpoints.refreshUnderlay(receiver.netmap(), true, false);

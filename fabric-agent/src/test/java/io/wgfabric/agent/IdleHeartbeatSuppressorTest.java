@@ -39,16 +39,17 @@ class IdleHeartbeatSuppressorTest {
 
     @Test
     void idleNodeSendsEveryTenthHeartbeatAndCopiesEverySecondOfThose() {
-        assertEquals(List.of(1, 11, -21, 31, -41), sent(45, true, true));
+        assertEquals(List.of(1, 2, -3, 13, -23, 33, -43), sent(45, true, true));
     }
 
     @Test
     void idleNodeSendsEveryFifthHeartbeatToAnOlderManager() {
-        assertEquals(List.of(1, 6, 11, 16, -21), sent(25, true, false));
+        assertEquals(List.of(1, 2, -3, 8, 13, 18, -23), sent(25, true, false));
     }
 
     @Test
     void statusChangeOrNewStreamEndsIdleMode() {
+        assertEquals(List.of(1, 2, -3), sent(3, false, false));
         suppressor.enterIdle(1, heartbeat(1), false);
         assertFalse(suppressor.trySkip(1, () -> heartbeat(2)));
         assertFalse(suppressor.trySkip(0, () -> heartbeat(1)), "must not skip after the watch stream has closed");
@@ -70,10 +71,11 @@ class IdleHeartbeatSuppressorTest {
                 if (suppressor.isPeriodStart(12)) {
                     runs.add(beat);
                 }
+                var unused = suppressor.tryCopy();
                 suppressor.recordSent();
                 suppressor.enterIdle(1, heartbeat(1), false);
             }
         }
-        assertEquals(List.of(0, 15, 25), runs);
+        assertEquals(List.of(0, 12, 27, 37), runs);
     }
 }
