@@ -189,9 +189,10 @@ final class HostConfigurator implements ReconcileLoop.Host {
                 if (rules == null) {
                     LOGGER.log(Level.INFO, "Netmap revision {0} has no access policy", netmap.revision());
                 } else {
-                    String format =
-                            "Netmap revision {0} has an access policy with {1} {1,choice,0#rules|1#rule|1<rules}";
-                    LOGGER.log(Level.INFO, format, netmap.revision(), rules.size());
+                    // A number as a parameter would load the locale data, which delays the first policy.
+                    String count = rules.size() + (rules.size() == 1 ? " rule" : " rules");
+                    LOGGER.log(
+                            Level.INFO, "Netmap revision {0} has an access policy with {1}", netmap.revision(), count);
                 }
             }
         }

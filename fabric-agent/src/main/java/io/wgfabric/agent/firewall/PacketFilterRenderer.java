@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * passes them to the access policy ({@link PolicyChainRenderer}). The policy sees packets before destination NAT and
  * after source NAT, so with the addresses and ports that they have in the tunnel.
  */
-final class PacketFilterRenderer {
+public final class PacketFilterRenderer {
     /** The hook priority after connection tracking (-200) and before destination NAT (-100). */
     static final int BEFORE_NAT = -150;
 
@@ -59,7 +59,7 @@ final class PacketFilterRenderer {
     }
 
     /** Returns the body of the table for the node whose main interface has the given name. */
-    static String render(String interfaceName, PacketFilter.Config config, HostInterfaces host) {
+    public static String render(String interfaceName, PacketFilter.Config config, HostInterfaces host) {
         return new PacketFilterRenderer(interfaceName, config, host).render();
     }
 

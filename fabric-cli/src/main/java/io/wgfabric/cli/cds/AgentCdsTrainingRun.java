@@ -4,6 +4,10 @@ import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.firewall.HostInterfaces;
+import io.wgfabric.agent.firewall.PacketFilterConfigFactory;
+import io.wgfabric.agent.firewall.PacketFilterRenderer;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
@@ -14,6 +18,8 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.FabricMain;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapVerifier;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -23,6 +29,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -66,9 +73,22 @@ final class AgentCdsTrainingRun {
                         + " timed out waiting to configure a tunnel to a newly joined peer");
             }
         }
+        renderPacketFilter(store);
         exerciseSystemApis();
         CdsTrainingRun.loadClasses(List.of("fabric-agent"), TUNNEL_PACKAGES);
         System.exit(0);
+    }
+
+    /** Renders the firewall rules without installing them. Only lambdas that have run are archived. */
+    private static void renderPacketFilter(LocalNodeStore store) throws IOException {
+        var verifier = new NetmapVerifier(
+                store.identity().cluster(), store.identityStore()::trustedCas, InstantSource.system());
+        Netmap netmap = verifier.restore(store.netmapFile().read().orElseThrow())
+                .verified()
+                .netmap();
+        Netmap.Member self = netmap.member(store.identity().node()).orElseThrow();
+        var config = PacketFilterConfigFactory.of(netmap, self, ForwardingConfigurator.Config.NONE);
+        var unused = PacketFilterRenderer.render("wgf0", config, HostInterfaces.NONE);
     }
 
     private static LocalNodeStore join(Path directory, String token) throws IOException {

@@ -84,6 +84,9 @@ public final class CdsTrainingRun {
             runCli("--help");
             runCli("tokn");
             if (agentClassList != null) {
+                String policy = "rules: [{from: [\"role:peer\"], to: [\"*\"], ports: [icmp, tcp/22]}]";
+                Path policyFile = Files.writeString(directory.resolve("policy.yaml"), policy);
+                runCli("policy", "set", policyFile.toString(), "--context", context);
                 String response =
                         runCli("token", "create", "--role", "peer", "--uses", "2", "-o", "json", "--context", context);
                 String token = Json.mapper().readTree(response).path("token").asString();
