@@ -240,17 +240,15 @@ final class StatusReporter {
         // Capture the status first, so that a change made while the heartbeat is built is reported next time.
         Heartbeat idleStatus = canIdle() ? stableStatus() : null;
         Heartbeat heartbeat = buildHeartbeat();
-        if (stream != 0 && idleStatus != null) {
-            // Only the manager that serves the stream can let this node go idle.
-            client.preferStreamManager();
-        }
+        // Only the manager that serves the stream can let this node go idle.
+        ControlPlaneClient target = stream != 0 && idleStatus != null ? client.preferringStreamManager() : client;
         if (suppressor.tryCopy()) {
             client.sendToSecondary(
                     suppressor.count() / SECONDARY_ROTATION_PERIOD, HEARTBEAT_PATH, heartbeat, RESPONSE_TIMEOUT);
         }
         suppressor.recordSent();
         String path = idleStatus == null ? HEARTBEAT_PATH : HEARTBEAT_PATH + "?rest=true&quiet=true";
-        String body = client.call("POST", path, heartbeat, String.class, RESPONSE_TIMEOUT);
+        String body = target.call("POST", path, heartbeat, String.class, RESPONSE_TIMEOUT);
         lastContact = clock.instant();
         if (warnedUnreachable) {
             LOGGER.log(Level.INFO, "Connection to the managers is restored");

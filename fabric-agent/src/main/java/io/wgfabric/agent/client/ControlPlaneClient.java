@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -395,13 +396,19 @@ public final class ControlPlaneClient {
         }
     }
 
-    /** Moves the manager that last streamed netmaps to the front of the failover order. */
-    public void preferStreamManager() {
+    /**
+     * Returns a client that tries the manager of the latest {@link #openStream} first, unless that was an overlay
+     * address. The stream may outlive its address in the list, as the loopback address on a manager does.
+     */
+    public ControlPlaneClient preferringStreamManager() {
         String manager = streamManager;
-        // An overlay address is only a fallback.
         if (managers.underlay().contains(manager)) {
             managers.prefer(manager);
         }
+        List<String> listed = managers.inOrder();
+        return listed.contains(manager)
+                ? this
+                : forManagers(Stream.concat(Stream.of(manager), listed.stream()).toList());
     }
 
     /** Moves the manager that last streamed netmaps to the end of the failover order. */
