@@ -55,7 +55,7 @@ FROM scratch AS manager
 COPY --from=manager-root /root-of-image /
 ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node FABRIC_USER=fabric
 VOLUME /var/lib/fabric
-EXPOSE 7443/tcp 7800/tcp 51820/udp 51821/udp 51822/udp
+EXPOSE 7443/tcp 7443/udp 7800/tcp 51820/udp 51821/udp 51822/udp
 HEALTHCHECK --interval=30s --timeout=5s --start-period=30s \
   CMD ["/opt/fabric/java/bin/java", "@/opt/fabric/java.options", "-Xmx16m", "ContainerHealthCheck"]
 ENTRYPOINT ["/usr/bin/tini", "--", "/opt/fabric/bin/start", "manager"]

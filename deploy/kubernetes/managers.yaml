@@ -114,6 +114,9 @@ spec:
           ports:
             - name: rest
               containerPort: 7443
+            - name: relay
+              containerPort: 7443
+              protocol: UDP
             - name: replication
               containerPort: 7800
           # A new manager does not serve requests until it has received its token and joined.

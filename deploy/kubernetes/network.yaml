@@ -13,6 +13,8 @@ spec:
     # Allow any source: agents, probes and operators connect from node addresses. The API authenticates its clients.
     - ports:
         - port: rest
+        - port: relay
+          protocol: UDP
     - from:
         - podSelector:
             matchLabels:

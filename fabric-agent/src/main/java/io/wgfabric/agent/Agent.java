@@ -5,10 +5,12 @@ import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.metrics.MetricsFileWriter;
 import io.wgfabric.agent.system.AgentClock;
 import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.underlay.InterfaceSnapshot;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.core.netmap.Netmap;
@@ -18,6 +20,7 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -29,13 +32,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The node agent, which keeps the local WireGuard interfaces in sync with the netmap.
  *
- * <p>It runs three threads so that an unreachable network blocks none of the others: one receives netmaps
- * ({@link NetmapReceiver}), one reconciles the interfaces ({@link ReconcileLoop}), and one reports to the managers
- * ({@link StatusReporter}). If all managers are down, the agent keeps using the last verified netmap, even across
+ * <p>It runs separate threads so that an unreachable network blocks none of the others: one receives netmaps
+ * ({@link NetmapReceiver}), one reconciles the interfaces ({@link ReconcileLoop}), one reports to the managers
+ * ({@link StatusReporter}), and one connects to peers ({@link PeerConnectionManager}). If all managers are down, the agent keeps using the last verified netmap, even across
  * restarts.
  */
 public final class Agent implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(Agent.class.getName());
+
+    /** How long {@link #close} waits for the reconcile thread to finish its pass and hand the tunnels over. */
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
 
     private final LocalNodeStore store;
     private final IdentityStore.Identity identity;
@@ -50,6 +56,7 @@ public final class Agent implements AutoCloseable {
     private final ScheduledExecutorService executor =
             Executors.newSingleThreadScheduledExecutor(task -> daemonThread(task, "fabric-reporter"));
     private final CountDownLatch terminated = new CountDownLatch(1);
+    private final Thread reconciler = daemonThread(this::reconcileUntilClosed, "fabric-reconcile");
     private volatile boolean closed;
     private volatile @Nullable MetricsFileWriter metrics;
 
@@ -76,12 +83,24 @@ public final class Agent implements AutoCloseable {
         var renewer = new CertificateRenewer(store, client, clock);
         var verifier = new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, clock);
         var netmaps = new VerifiedNetmapStore(store, node, verifier);
-        var endpoints = new EndpointPublisher(identity, client, networks, routing, clock);
+        String localManager = identity.role() == NodeRole.MGMT && !managers.isEmpty() ? managers.get(0) : null;
+        var paths = new PathCoordinator(node, store.hostSettings(), client, host, scheduler, localManager);
+        var endpoints = new EndpointPublisher(identity, client, networks, routing, paths::reflexiveEndpoints, clock);
         receiver = new NetmapReceiver(node, netmaps, client, renewer, scheduler::wake);
         reporter = new StatusReporter(
-                node, tunnel::description, client, receiver, renewer, endpoints, gateway, rotator, executor, clock);
+                node,
+                tunnel::description,
+                client,
+                receiver,
+                renewer,
+                endpoints,
+                gateway,
+                rotator,
+                paths,
+                executor,
+                clock);
         loop = new ReconcileLoop(
-                store, identity, client, receiver, reporter, rotator, tunnel, host, gateway, networks, routing,
+                store, identity, client, receiver, reporter, rotator, tunnel, host, gateway, networks, routing, paths,
                 scheduler, executor, clock);
     }
 
@@ -115,7 +134,7 @@ public final class Agent implements AutoCloseable {
         agent.loop.watchForChanges();
         agent.receiver.onStream(agent.reporter::onStreamOpened);
         agent.loop.reconcile();
-        daemonThread(agent::reconcileUntilClosed, "fabric-reconcile").start();
+        agent.reconciler.start();
         agent.receiver.start();
         agent.reporter.start();
         return agent;
@@ -195,8 +214,13 @@ public final class Agent implements AutoCloseable {
     public void close() {
         closed = true;
         receiver.close();
-        executor.shutdownNow();
         loop.stop();
+        try {
+            reconciler.join(STOP_TIMEOUT.toMillis());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        executor.shutdownNow();
         terminated.countDown();
         // Last, because it can block on an unresponsive file system.
         stopMetrics();
@@ -217,6 +241,8 @@ public final class Agent implements AutoCloseable {
             loop.tearDown();
             terminated.countDown();
             stopMetrics();
+        } else if (reason == null) {
+            loop.handOver();
         }
         loop.release();
     }

@@ -220,7 +220,8 @@ final class AgentlessDeviceGateway {
                         null,
                         KEEPALIVE_SECONDS,
                         key,
-                        null));
+                        null,
+                        false));
             }
         }
         // A route needs a source address of the same address family.

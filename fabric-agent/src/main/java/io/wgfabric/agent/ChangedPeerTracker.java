@@ -6,7 +6,6 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
-import io.wgfabric.core.peering.Reachability;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -15,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,17 +22,13 @@ import org.jspecify.annotations.Nullable;
  * therefore proportional to the change. An incremental pass covers peers whose netmap entry changed or whose path needs
  * attention. A full pass runs after a change that other peers depend on, or when the system reports an external change.
  *
- * <p>A resync runs every {@link ReconcileScheduler#RESYNC_INTERVAL} regardless. It is a full pass unless the node is
- * idle in a large mesh. In that case it covers only peers without a session, and full passes run at the idle probe
- * interval.
+ * <p>A resync runs every {@link ReconcileScheduler#RESYNC_INTERVAL} regardless. It is a full pass if there is traffic, a
+ * connection or a changed setting. An idle node only reads its interface counters, and runs a full pass once a minute.
  *
  * <p>Confined to the reconcile thread, except for {@link #requestFullPass}. Times are monotonic nanoseconds.
  */
 final class ChangedPeerTracker {
-    private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofSeconds(30);
-
-    /** The number of bytes per peer up to which this node still counts as idle. It covers the agent's pings. */
-    static final int PING_BYTES = 200;
+    private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofMinutes(1);
 
     private final AtomicBoolean fullPassRequested = new AtomicBoolean();
     private final Supplier<Optional<ActivityCounters>> counterSource;
@@ -46,20 +42,7 @@ final class ChangedPeerTracker {
     private long lastResyncNanos;
 
     /** A sample of the counters that reveal whether this node is idle. They cover packets and host settings changes. */
-    record ActivityCounters(InterfaceCounters packets, long settingsVersion) {
-        /**
-         * Returns whether the node has been idle since the earlier counters were read. Idle means only ping traffic and
-         * no changed host setting.
-         */
-        boolean isIdleSince(ActivityCounters before, int nodeCount) {
-            InterfaceCounters old = before.packets;
-            long bytes = packets.bytes() - old.bytes();
-            return settingsVersion == before.settingsVersion
-                    && packets.sent() - old.sent() == packets.received() - old.received()
-                    && bytes >= 0
-                    && bytes <= (long) PING_BYTES * nodeCount;
-        }
-    }
+    record ActivityCounters(InterfaceCounters packets, long settingsVersion) {}
 
     ChangedPeerTracker(Supplier<Optional<ActivityCounters>> counterSource) {
         this.counterSource = counterSource;
@@ -68,8 +51,8 @@ final class ChangedPeerTracker {
     /**
      * The peers covered by an incremental reconcile pass.
      *
-     * @param evaluated the nodes whose paths are evaluated: the reconciled nodes and the hubs, which act as relays
-     * @param reconciled the nodes whose peer entries are reconciled
+     * @param evaluated the nodes whose paths are evaluated: those that have changed or are unsettled
+     * @param reconciled the plain peers among them, whose entries are reconciled
      * @param removed the members that were replaced or removed since the last pass
      * @param idle whether the netmap is unchanged and no path needs attention
      */
@@ -90,37 +73,27 @@ final class ChangedPeerTracker {
      * Selects the peers for the next reconcile pass. Null means all peers. The next pass is a full one unless {@link
      * #markConverged} is called first.
      *
-     * @param unstable see {@link PathSelector#unstable}
-     * @param unconnected see {@link PathSelector#unconnected}
+     * @param unsettled the peers whose paths need attention
+     * @param pathsIdle see {@link PathSelector#isIdle}
      */
-    @Nullable PeerSubset next(Netmap current, Member self, Set<NodeId> unstable, Set<NodeId> unconnected, long now) {
+    @Nullable PeerSubset next(Netmap current, Member self, Set<NodeId> unsettled, boolean pathsIdle, long now) {
         Netmap before = converged;
         converged = null;
-        int nodeCount = current.members().size();
-        Duration period = self.isPlainPeer()
-                ? ReconcileScheduler.min(PathSelector.idleProbeInterval(nodeCount), MAX_FULL_PASS_INTERVAL)
-                : ReconcileScheduler.RESYNC_INTERVAL;
         boolean resync = untilResync(now).isZero();
-        boolean fullPass = fullPassRequested.getAndSet(false)
-                || (resync && (now - lastFullPassNanos >= period.toNanos() || !isIdle(nodeCount)));
-        Set<NodeId> selected = new HashSet<>(unstable);
-        if (resync) {
-            selected.addAll(unconnected);
-        }
-        PeerSubset subset = fullPass || before == null ? null : subset(before, current, self, selected);
+        boolean fullPass = fullPassRequested.getAndSet(false) || (resync && !(pathsIdle && isIdle(now)));
+        PeerSubset subset = fullPass || before == null ? null : subset(before, current, self, new HashSet<>(unsettled));
         if (subset == null) {
             lastFullPassNanos = now;
-            baseline =
-                    period.compareTo(ReconcileScheduler.RESYNC_INTERVAL) > 0 ? counterSource.get() : Optional.empty();
+            baseline = counterSource.get();
         }
         lastResyncNanos = resync || subset == null ? now : lastResyncNanos;
         return subset;
     }
 
-    private boolean isIdle(int nodeCount) {
-        return baseline.flatMap(
-                        before -> counterSource.get().filter(counters -> counters.isIdleSince(before, nodeCount)))
-                .isPresent();
+    private boolean isIdle(long now) {
+        return now - lastFullPassNanos < MAX_FULL_PASS_INTERVAL.toNanos()
+                && baseline.isPresent()
+                && baseline.equals(counterSource.get());
     }
 
     void markConverged(Netmap current) {
@@ -143,20 +116,17 @@ final class ChangedPeerTracker {
             return null;
         }
         if (before == current && selected.isEmpty()) {
-            Netmap empty = current.filterMembers(member -> false);
+            Netmap empty = current.header();
             return new PeerSubset(empty, empty, List.of(), true);
         }
         List<Member> removed = new ArrayList<>();
         List<Member> changed = new ArrayList<>();
         diff(before.members(), current.members(), removed, changed);
-        // Initial handshakes are rate-limited across all peers, so initiating one requires a full pass.
-        if (removed.stream().anyMatch(member -> affectsOthers(member, self))
-                || changed.stream()
-                        .anyMatch(member -> affectsOthers(member, self) || Reachability.initiates(self, member))) {
+        if (Stream.concat(removed.stream(), changed.stream()).anyMatch(member -> affectsOthers(member, self))) {
             return null;
         }
         changed.forEach(member -> selected.add(member.id()));
-        Netmap evaluated = current.filterMembers(member -> member.isHub() || selected.contains(member.id()));
+        Netmap evaluated = current.filterMembers(member -> selected.contains(member.id()));
         return new PeerSubset(
                 evaluated, evaluated.filterMembers(member -> !affectsOthers(member, self)), removed, false);
     }

@@ -9,6 +9,7 @@ import io.wgfabric.agent.firewall.HostInterfaces;
 import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.firewall.PacketFilter;
+import io.wgfabric.agent.firewall.PortSharingRules;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
@@ -61,6 +62,7 @@ public final class ClusterLeaveClient {
             new ForwardingConfigurator(interfaces, store.hostSettings().forwarding(), firewall)
                     .apply(ForwardingConfigurator.Config.NONE, HostInterfaces.read(interfaces));
             new PacketFilter(firewall, interfaceName).remove();
+            new PortSharingRules(firewall, interfaceName).remove();
             new DnsConfigurator(store.identity(), List.of()).clear();
             new FirewallAllowRules(interfaces).apply(List.of(), false);
             RouteConfig noRoutes = RouteConfig.empty(ports);

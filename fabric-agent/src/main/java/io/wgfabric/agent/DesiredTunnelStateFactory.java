@@ -2,11 +2,9 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.paths.PathSelector;
-import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.DesiredPeer;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.InterfaceKeyAndPort;
-import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
@@ -18,11 +16,12 @@ import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.peering.EndpointCandidate;
+import io.wgfabric.core.peering.HubSelector;
 import io.wgfabric.core.peering.PeerPath;
-import io.wgfabric.core.peering.RelaySelector;
+import io.wgfabric.core.peering.Reachability;
 import io.wgfabric.core.peering.RoutePlan;
+import io.wgfabric.core.peering.StaticPeer;
 import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -50,35 +49,37 @@ final class DesiredTunnelStateFactory {
             @Nullable NodeId exit,
             Function<PeerPair, @Nullable PresharedKey> psk) {}
 
-    /** Returns the desired WireGuard state at startup. No path to a peer has been probed at that point. */
+    /** Returns the desired WireGuard state that follows from the netmap alone, with static paths. */
     static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys) {
         return of(netmap, self, keys, List.of());
     }
 
     static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys, Collection<Prefix> attached) {
-        ObservedWireGuardState absent =
-                new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent());
-        PathSelector paths = new PathSelector();
-        Map<NodeId, PeerPath> initialPaths = paths.select(netmap, self, absent, node -> PingResult.NONE, Instant.EPOCH);
-        var context = new LocalContext(initialPaths, paths.hub(), netmap.mtu(), attached, null, pair -> null);
+        NodeId hub = StaticPeer.hubOf(netmap, self).orElse(null);
+        var context = new LocalContext(StaticPeer.paths(netmap, self), hub, netmap.mtu(), attached, null, pair -> null);
         return of(netmap, self, keys, context);
     }
 
     static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys, LocalContext context) {
-        boolean spare = preparesSpare(self) || netmap.members().stream().anyMatch(Member::usesSpare);
+
         RoutePlan routes =
                 new RoutePlan(netmap, self, context.paths(), context.hub(), context.attached(), context.exit());
         Map<NodeId, Set<Prefix>> allowedIps = routes.allowedIpsByPeer();
         List<DesiredPeer> peers = new ArrayList<>();
         for (Member member : netmap.members()) {
             PeerPath path = context.paths().get(member.id());
-            PeerPath.Direct direct =
-                    path instanceof PeerPath.Relayed relayed ? relayed.attempt() : (PeerPath.Direct) path;
-            if (direct != null) {
-                Set<Prefix> allowed = allowedIps.getOrDefault(member.id(), Set.of());
-                peers.add(peer(self, member, direct, allowed, slot -> psk(self, member, slot, keys, context.psk())));
+            PeerPath tunnel = path instanceof PeerPath.ViaHub viaHub ? viaHub.attempt() : path;
+            Set<Prefix> allowed = allowedIps.getOrDefault(member.id(), Set.of());
+            Function<InterfaceSlot, @Nullable PresharedKey> psk = slot -> psk(self, member, slot, keys, context.psk());
+            if (tunnel instanceof PeerPath.OnDemand onDemand) {
+                peers.add(onDemandPeer(self, member, onDemand, allowed, psk));
+            } else if (tunnel instanceof PeerPath.Direct direct) {
+                peers.add(staticPeer(self, member, direct, allowed, psk));
             }
         }
+
+        boolean spare =
+                self.preparesSpare() || self.usesSpare() || peers.stream().anyMatch(peer -> peer.spareKey() != null);
         return new DesiredWireGuardState(
                 self.addresses(),
                 routes.routedPrefixes(),
@@ -89,7 +90,7 @@ final class DesiredTunnelStateFactory {
     }
 
     static ForwardingConfigurator.Config forwarding(Netmap netmap, Member self) {
-        boolean relays = RelaySelector.canRelay(self) || self.isGateway();
+        boolean relays = HubSelector.canForward(self) || self.isGateway();
         return new ForwardingConfigurator.Config(
                 relays, netmap.pools(), self.subnetRoutes(), netmap.subnetsOfOthers(self));
     }
@@ -112,7 +113,7 @@ final class DesiredTunnelStateFactory {
      * changing its key ends its sessions, and if the rotation were then aborted, peers would move back to sessions that
      * still look alive to them.
      */
-    private static PrivateKey key(Member self, WireGuardKeys keys, InterfaceSlot slot) {
+    static PrivateKey key(Member self, WireGuardKeys keys, InterfaceSlot slot) {
         PrivateKey next = keys.next(slot);
         if (next == null) {
             return keys.current(slot);
@@ -140,15 +141,6 @@ final class DesiredTunnelStateFactory {
     }
 
     /**
-     * Returns whether the node is setting up a second WireGuard interface for a key rotation. It does so before peers
-     * learn the key, so that their first handshake succeeds.
-     */
-    private static boolean preparesSpare(Member self) {
-        KeyRotation.Phase phase = phase(self);
-        return phase == KeyRotation.Phase.REKEY_SPARE || phase == KeyRotation.Phase.READY;
-    }
-
-    /**
      * Returns the pre-shared key for a peer. Null until that key has been fetched and the netmap lists this node's
      * current public key.
      */
@@ -165,14 +157,37 @@ final class DesiredTunnelStateFactory {
         return key(self, keys, slot).publicKey().equals(pair.own()) ? pskLookup.apply(pair) : null;
     }
 
-    private static DesiredPeer peer(
+    private static DesiredPeer onDemandPeer(
+            Member self,
+            Member member,
+            PeerPath.OnDemand path,
+            Set<Prefix> allowed,
+            Function<InterfaceSlot, @Nullable PresharedKey> psk) {
+        boolean onSpare = path.migrates() && (self.isOnSpare() || member.isOnSpare());
+        return new DesiredPeer(
+                member.id().text(),
+                allowed,
+                member.keys().main(),
+                path.spare() == null ? null : member.keys().spare(),
+                onSpare ? ObservedWireGuardState.SPARE : ObservedWireGuardState.MAIN,
+                path.renewsSession() || Reachability.initiates(self, member),
+                path.main(),
+                path.spare(),
+                // WireGuard starts a handshake when a keepalive is switched on.
+                path.renewsSession() ? Reachability.KEEPALIVE_SECONDS : 0,
+                psk.apply(InterfaceSlot.MAIN),
+                psk.apply(InterfaceSlot.SPARE),
+                true);
+    }
+
+    private static DesiredPeer staticPeer(
             Member self,
             Member member,
             PeerPath.Direct path,
             Set<Prefix> allowed,
             Function<InterfaceSlot, @Nullable PresharedKey> psk) {
-        boolean pairUsesSpare = self.usesSpare() || member.usesSpare() || preparesSpare(self);
-        EndpointCandidate candidate = path.candidate();
+        boolean pairUsesSpare = self.usesSpare() || member.usesSpare() || self.preparesSpare();
+        EndpointCandidate candidate = path.initiator() ? path.candidate() : null;
         return new DesiredPeer(
                 member.id().text(),
                 allowed,
@@ -182,8 +197,9 @@ final class DesiredTunnelStateFactory {
                 path.initiator(),
                 candidate == null ? null : candidate.main(),
                 candidate == null ? null : candidate.spare(),
-                path.keepaliveSeconds(),
+                path.initiator() ? path.keepaliveSeconds() : 0,
                 psk.apply(InterfaceSlot.MAIN),
-                psk.apply(InterfaceSlot.SPARE));
+                psk.apply(InterfaceSlot.SPARE),
+                false);
     }
 }

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,7 @@ final class EndpointPublisher {
     private final ControlPlaneClient client;
     private final LocalNetworkMonitor networks;
     private final RouteConfigFactory routing;
+    private final Supplier<List<Endpoint>> seenByRelays;
     private final AgentClock clock;
     private final Instant startedAt;
     private final EndpointDiscovery discovery = new EndpointDiscovery();
@@ -74,7 +76,9 @@ final class EndpointPublisher {
             ControlPlaneClient client,
             LocalNetworkMonitor networks,
             RouteConfigFactory routing,
+            Supplier<List<Endpoint>> seenByRelays,
             AgentClock clock) {
+        this.seenByRelays = seenByRelays;
         this.identity = identity;
         this.client = client;
         this.networks = networks;
@@ -130,7 +134,8 @@ final class EndpointPublisher {
                 : addresses;
         addresses = localAddresses;
         discovery.retain(client.managers());
-        if (stunDue && !observedByManager) {
+        discovery.setRelayObservations(seenByRelays.get());
+        if (stunDue && !observedByManager && seenByRelays.get().isEmpty()) {
             queryStun(client.managers().get(0));
         }
         discovery.nextManagerToQuery(client.managers(), localAddresses).ifPresent(queryManager);

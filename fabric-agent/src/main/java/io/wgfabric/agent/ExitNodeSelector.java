@@ -3,6 +3,7 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
+import io.wgfabric.agent.paths.PathReport;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
@@ -103,10 +104,12 @@ public final class ExitNodeSelector {
         routing.loadExitNode(self);
         DesiredWireGuardState desired = networks.restrictToSupported(
                 DesiredTunnelStateFactory.of(netmap, self, store.keyStore().keys(), networks.attached()));
+        Set<Integer> agentPorts = Set.copyOf(
+                store.hostSettings().pathReport().orElse(PathReport.INITIAL).agentPorts());
         apply(
                 store,
                 interfaceName,
-                routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
+                routing.create(netmap, self, desired, networks.physicalNetworks(), agentPorts, netmap.managerApis()));
     }
 
     private static void apply(LocalNodeStore store, String interfaceName, RouteConfig config) throws IOException {

@@ -11,6 +11,7 @@ import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.firewall.PacketFilterConfigFactory;
 import io.wgfabric.agent.firewall.PacketFilterStatus;
+import io.wgfabric.agent.firewall.PortSharingRules;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Prefix;
@@ -41,6 +42,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
     private final OverlayTrafficLeakGuard leakGuard;
     private final ForwardingConfigurator forwarding;
     private final @Nullable PacketFilter filter;
+    private final @Nullable PortSharingRules portSharing;
     private final Set<String> interfaces;
     private final DnsConfigurator dns;
 
@@ -70,6 +72,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
         forwarding = new ForwardingConfigurator(interfaces, settings.forwarding(), firewall);
         dns = new DnsConfigurator(identity, preferredManagers);
         filter = interfaceName == null ? null : new PacketFilter(firewall, interfaceName);
+        portSharing = interfaceName == null ? null : new PortSharingRules(firewall, interfaceName);
         meshExceptions = new FirewallAllowRules(
                 interfaceName == null ? Set.of() : WireGuardBackendFactory.interfaceNames(interfaceName));
         gatewayExceptions = new FirewallAllowRules(interfaces);
@@ -134,6 +137,16 @@ final class HostConfigurator implements ReconcileLoop.Host {
     }
 
     @Override
+    public boolean canSharePorts() {
+        return portSharing != null && PortSharingRules.isSupported();
+    }
+
+    @Override
+    public String sharePorts(Map<Integer, Integer> ports) {
+        return Objects.requireNonNull(portSharing).apply(ports);
+    }
+
+    @Override
     public void applyLeakGuard(RouteConfig routeConfig) {
         exitDns = routeConfig.exitDns();
         leakGuard.apply(routeConfig);
@@ -166,6 +179,9 @@ final class HostConfigurator implements ReconcileLoop.Host {
         forwarding.apply(ForwardingConfigurator.Config.NONE, host);
         if (filter != null) {
             filter.remove();
+        }
+        if (portSharing != null) {
+            portSharing.remove();
         }
         dns.clear();
         gatewayExceptions.apply(List.of(), false);

@@ -1,6 +1,7 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.paths.PathReport;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.storage.NodeDataDirectory;
@@ -119,6 +120,19 @@ public final class HostSettingsStore {
         } else {
             directory.write(NodeDataFileName.FILTER_ERROR, new FilterError(message));
         }
+    }
+
+    /** Returns the agent's last report of its paths. An unreadable report counts as missing. */
+    public Optional<PathReport> pathReport() {
+        try {
+            return directory.readIfExists(NodeDataFileName.PATHS, PathReport.class);
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    void savePathReport(PathReport report) throws IOException {
+        directory.write(NodeDataFileName.PATHS, report);
     }
 
     ForwardingConfigurator.StateStore forwarding() {

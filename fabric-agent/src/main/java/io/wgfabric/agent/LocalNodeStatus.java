@@ -5,6 +5,7 @@ import io.wgfabric.agent.firewall.DropStatistics;
 import io.wgfabric.agent.firewall.FirewallConflictDetector;
 import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.PacketFilter;
+import io.wgfabric.agent.paths.PathReport;
 import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalSubnets;
@@ -123,6 +124,7 @@ public record LocalNodeStatus(
         WireGuardBackend tunnel =
                 WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys());
         ObservedWireGuardState actual = tunnel.read();
+        PathReport paths = store.hostSettings().pathReport().orElse(PathReport.INITIAL);
         return new LocalNodeStatus(
                 identity.cluster(),
                 identity.node(),
@@ -135,7 +137,7 @@ public record LocalNodeStatus(
                 actual.main().up(),
                 netmap.agents().stream()
                         .filter(member -> !member.id().equals(identity.node()))
-                        .map(member -> peer(member, netmap, actual))
+                        .map(member -> peer(member, netmap, actual, paths))
                         .toList(),
                 exit(store, netmap, actual),
                 collectWarnings(store, netmap, identity, interfaceName),
@@ -288,7 +290,7 @@ public record LocalNodeStatus(
         }
     }
 
-    private static PeerStatus peer(Member member, Netmap netmap, ObservedWireGuardState actual) {
+    private static PeerStatus peer(Member member, Netmap netmap, ObservedWireGuardState actual, PathReport paths) {
         ObservedPeerState main = find(actual.main(), member, InterfaceSlot.MAIN);
         ObservedPeerState spare = find(actual.spare(), member, InterfaceSlot.SPARE);
         boolean onSpare = member.addresses().stream()
@@ -302,8 +304,12 @@ public record LocalNodeStatus(
                 member.role(),
                 member.addresses(),
                 slot,
-                via(member, netmap, onSpare ? actual.spare() : actual.main(), slot),
-                active == null ? null : active.endpoint(),
+                paths.connection(member.id())
+                        .map(PathReport.Connection::relay)
+                        .flatMap(netmap::member)
+                        .map(Member::name)
+                        .orElse(via(member, netmap, onSpare ? actual.spare() : actual.main(), slot)),
+                active == null ? null : active.remoteEndpoint(),
                 active == null ? null : active.lastHandshake(),
                 bytes(main, spare, true),
                 bytes(main, spare, false),

@@ -5,16 +5,15 @@ import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.agent.firewall.PacketFilterStatus;
 import io.wgfabric.agent.metrics.PeerStats;
+import io.wgfabric.agent.paths.PathReport;
 import io.wgfabric.agent.paths.PathSelector;
-import io.wgfabric.agent.paths.PeerPathChangeNotifier;
-import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.system.AgentClock;
 import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.underlay.InterfaceSnapshot;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.underlay.MtuCalculator;
 import io.wgfabric.agent.underlay.RoamingDetector;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
-import io.wgfabric.agent.wireguard.HandshakeRateLimiter;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.Reconciler;
@@ -23,7 +22,6 @@ import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.agent.wireguard.WireGuardChange.PeerChange;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.net.Address;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.peering.PeerPath;
@@ -38,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +62,12 @@ final class ReconcileLoop {
 
         /** Returns the number of packets that the packet filter has dropped. Thread-safe. */
         Map<DropReason, Long> droppedPackets();
+
+        /** Returns whether this host has the means for {@link #sharePorts}. */
+        boolean canSharePorts();
+
+        /** Shares each WireGuard port with the agent's port that it maps to. Returns the error, or an empty string. */
+        String sharePorts(Map<Integer, Integer> ports);
 
         /** Prevents overlay traffic from leaving through non-WireGuard interfaces. */
         void applyLeakGuard(RouteConfig routeConfig);
@@ -104,10 +109,8 @@ final class ReconcileLoop {
 
     private final ChangedPeerTracker scope;
     private final PresharedKeyCache pskCache;
-    private final HandshakeRateLimiter handshakes;
-    private final PathSelector paths = new PathSelector();
-    private final PingProber prober = new PingProber();
-    private final PeerPathChangeNotifier signaler = new PeerPathChangeNotifier();
+    private final PathCoordinator coordinator;
+    private final PathSelector paths;
     private final RoamingDetector roaming = new RoamingDetector();
 
     private String lastRoutingError = "";
@@ -129,6 +132,7 @@ final class ReconcileLoop {
             AgentlessDeviceGateway gateway,
             LocalNetworkMonitor networks,
             RouteConfigFactory routing,
+            PathCoordinator coordinator,
             ReconcileScheduler scheduler,
             ScheduledExecutorService reportExecutor,
             AgentClock clock) {
@@ -148,7 +152,8 @@ final class ReconcileLoop {
         scope = new ChangedPeerTracker(() -> tunnel.counters()
                 .map(packets -> new ChangedPeerTracker.ActivityCounters(
                         packets, store.hostSettings().settingsVersion())));
-        handshakes = new HandshakeRateLimiter(identity.node().text());
+        this.coordinator = coordinator;
+        paths = coordinator.selector();
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
     }
 
@@ -156,6 +161,7 @@ final class ReconcileLoop {
         tunnel.onChange(this::onLinkChange);
         host.onChange(this::onLinkChange);
         gateway.onKeys(this::requestFullPass);
+        coordinator.onFullPassNeeded(this::requestFullPass);
     }
 
     /** Reconciles all peers as soon as possible. Thread-safe. */
@@ -166,7 +172,7 @@ final class ReconcileLoop {
 
     private void onLinkChange() {
         scope.requestFullPass();
-        scheduler.onLinkChange();
+        scheduler.wakeSoon();
     }
 
     /** Returns the last complete observation of the interfaces, or null before the first. Thread-safe. */
@@ -190,8 +196,7 @@ final class ReconcileLoop {
         try {
             store.hostSettings().saveQuarantineReason(receiver.quarantineReason());
             if (receiver.isQuarantined()) {
-                tunnel.tearDown();
-                gateway.tearDown();
+                deleteInterfaces();
                 scope.requestFullPass();
                 return ReconcileScheduler.RESYNC_INTERVAL;
             }
@@ -199,9 +204,10 @@ final class ReconcileLoop {
             if (netmap == null || self == null) {
                 return ReconcileScheduler.RESYNC_INTERVAL;
             }
-            receiveLeaveSignals(netmap, self);
-            PeerSubset subset = scope.next(netmap, self, paths.unstable(), paths.unconnected(), clock.nanoTime());
+            PeerSubset subset =
+                    scope.next(netmap, self, coordinator.takeUnsettled(netmap), paths.isIdle(), clock.nanoTime());
             if (subset != null && subset.idle()) {
+                var unused = coordinator.report(clock.instant());
                 scope.markConverged(netmap);
                 return scope.untilResync(clock.nanoTime());
             }
@@ -213,7 +219,7 @@ final class ReconcileLoop {
                 return ReconcileScheduler.RESYNC_INTERVAL;
             }
             boolean progressed = report(pass, plan);
-            return scheduleNext(pass, plan, progressed);
+            return scheduleNext(pass, desired, plan, progressed);
         } catch (NetworkConfigException | IOException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
             return ReconcileScheduler.RETRY_DELAY;
@@ -243,76 +249,63 @@ final class ReconcileLoop {
         ObservedWireGuardState actual = tunnel.read();
         rotator.advance(self, actual);
         pskCache.sync(netmap, self);
-        Instant now = clock.instant();
-        var unused = paths.select(netmap, self, actual, prober::result, now);
-        probeAndSignal(netmap);
-        return new Pass(netmap, self, null, actual, now);
+        Pass pass = new Pass(netmap, self, null, actual, clock.instant());
+        coordinator.prepare(pathInput(pass));
+        paths.selectAll(pathInput(pass));
+        return pass;
     }
 
     /** Reads the WireGuard state of the given peers. Reads all peers if a change also affects others. */
     private Pass observeSubset(Netmap netmap, Member self, PeerSubset subset) throws IOException {
-        ObservedWireGuardState cached = cachedLinks;
-        List<Member> targets = subset.reconciled().members();
-        if (cached != null
-                && subset.removed().isEmpty()
-                && !targets.isEmpty()
-                && paths.addNewPeers(netmap, targets, self, clock.instant())) {
-            // Skip the read: userspace WireGuard can only dump all peers at once, and it has no entries for these yet.
-            pskCache.sync(netmap, self);
-            return new Pass(netmap, self, subset, cached, clock.instant());
-        }
-        ObservedWireGuardState actual = tunnel.read(subset.keys(subset.evaluated()));
-        Instant now = clock.instant();
-        if (!actual.main().exists()
-                || actual.spare().exists()
-                || roaming.hasManagerMoved(new InterfaceSnapshot(subset.evaluated(), actual, now).managerAddresses())) {
+        List<Member> peers = subset.evaluated().members();
+        // New peers have no entries to read, and userspace WireGuard can only dump all peers at once.
+        boolean allNew = subset.removed().isEmpty()
+                && peers.stream().noneMatch(peer -> paths.selected().containsKey(peer.id()));
+        ObservedWireGuardState actual =
+                allNew && cachedLinks != null ? cachedLinks : tunnel.read(subset.keys(subset.evaluated()));
+        // A hub's allowed IPs include the addresses of the peers behind it.
+        boolean affectsHub = subset.removed().stream()
+                .anyMatch(member -> paths.selected().get(member.id()) instanceof PeerPath.ViaHub);
+        if (!actual.main().exists() || actual.spare().exists() || affectsHub) {
             return observeAll(netmap, self);
         }
         pskCache.sync(netmap, self);
-        // A relay's allowed IPs include the addresses of the peers that it relays.
-        boolean needsFullPass = subset.removed().stream()
-                .anyMatch(member -> paths.selected().get(member.id()) instanceof PeerPath.Relayed);
-        subset.removed().stream()
+        Set<NodeId> departed = subset.removed().stream()
                 .map(Member::id)
                 .filter(id -> netmap.member(id).isEmpty())
-                .forEach(paths::remove);
-        needsFullPass |= paths.select(netmap, subset.evaluated(), self, actual, prober::result, now);
-        probeAndSignal(netmap);
-        if (needsFullPass) {
-            return new Pass(netmap, self, null, tunnel.read(), now);
+                .collect(Collectors.toSet());
+        if (!departed.isEmpty()) {
+            paths.retain(id -> !departed.contains(id));
         }
-        return new Pass(netmap, self, subset, actual, now);
+        Pass pass = new Pass(netmap, self, subset, actual, clock.instant());
+        return paths.select(pathInput(pass), peers) ? observeAll(netmap, self) : pass;
     }
 
-    private void receiveLeaveSignals(Netmap netmap, Member self) {
-        if (self.addresses().isEmpty()) {
-            return;
-        }
-        Set<Address> senders = signaler.receiveLeaves(self.addresses().get(0));
-        if (!senders.isEmpty()) {
-            netmap.members().stream()
-                    .filter(member -> member.addresses().stream().anyMatch(senders::contains))
-                    .forEach(member -> paths.onPeerLeft(member.id()));
-        }
+    private PathSelector.Input pathInput(Pass pass) {
+        WireGuardKeys keys = rotator.keys();
+        return new PathSelector.Input(
+                pass.netmap(),
+                pass.self(),
+                slot -> DesiredTunnelStateFactory.key(pass.self(), keys, slot),
+                pass.actual(),
+                pass.now());
     }
 
-    private void probeAndSignal(Netmap netmap) {
-        prober.probe(netmap, paths.monitored(), paths.suspected());
-        signaler.sendLeave(paths.abandoned().stream()
-                .flatMap(node -> netmap.member(node).stream())
-                .flatMap(member -> member.addresses().stream().limit(1))
-                .toList());
-    }
-
-    /** Handles an IP address change of this host or a manager. Resets WireGuard endpoints and notifies peers. */
+    /** Handles an IP address change of this host or a manager. */
     private void handleRoaming(InterfaceSnapshot observed) {
         if (roaming.update(networks.addresses(), observed.managerAddresses(), observed.takenAt())) {
             tunnel.apply(RoamingDetector.resetEndpoints(observed.actual()));
+            coordinator.onAddressChange();
             reporter.onAddressChange();
         }
-        if (roaming.isAnnouncing(observed.takenAt())) {
-            signaler.sendAnnounce(observed.connectedPeers());
+        if (isAnnouncing(observed.takenAt())) {
+            coordinator.announce();
         }
+    }
+
+    /** A peer's new address reaches the other nodes in the netmap. A manager's may be the netmap's only source. */
+    private boolean isAnnouncing(Instant now) {
+        return identity.role() == NodeRole.MGMT && roaming.isAnnouncing(now);
     }
 
     private DesiredWireGuardState desiredState(Pass pass) {
@@ -323,9 +316,7 @@ final class ReconcileLoop {
         int mtu = MtuCalculator.mtu(netmap.mtu(), self.endpoints());
         var context = new DesiredTunnelStateFactory.LocalContext(
                 paths.selected(), paths.hub(), mtu, networks.attached(), exit, pskCache::get);
-        DesiredWireGuardState desired =
-                networks.restrictToSupported(DesiredTunnelStateFactory.of(netmap, self, rotator.keys(), context));
-        return pass.isFull() ? handshakes.pace(desired, pass.actual(), pass.now()) : desired;
+        return networks.restrictToSupported(DesiredTunnelStateFactory.of(netmap, self, rotator.keys(), context));
     }
 
     /**
@@ -356,7 +347,7 @@ final class ReconcileLoop {
      *   <li>Change the interfaces and their peers.
      *   <li>Update the leak guard and the routing rules even if step 4 failed, or overlay packets would leave
      *       unencrypted.
-     *   <li>Retry stalled handshakes, add devices, and configure forwarding, DNS and firewall exceptions.
+     *   <li>Add devices, and configure forwarding, DNS and firewall exceptions.
      * </ol>
      *
      * @return false if the interfaces were deleted
@@ -374,8 +365,7 @@ final class ReconcileLoop {
         PacketFilterStatus filter = host.applyPacketFilter(netmap, self);
         reporter.setFilterStatus(filter);
         if (filter.blocksTunnel()) {
-            tunnel.tearDown();
-            gateway.tearDown();
+            deleteInterfaces();
             if (pass.isFull()) {
                 applyLeakGuardAndRoutes(routeConfig(pass, desired));
             }
@@ -383,6 +373,7 @@ final class ReconcileLoop {
         }
         if (!pass.isFull()) {
             tunnel.apply(plan.changes());
+            paths.commit();
             host.updateNames(netmap);
             return true;
         }
@@ -393,20 +384,32 @@ final class ReconcileLoop {
         boolean linksUnchanged =
                 !actual.spare().exists() && plan.changes().stream().allMatch(PeerChange.class::isInstance);
         cachedLinks = linksUnchanged ? actual.filterPeers(Set.of()) : null;
-        scheduler.sleep(paths.untilSwitch(clock.instant()));
         try {
             tunnel.apply(plan.changes());
+            paths.commit();
         } finally {
             applyLeakGuardAndRoutes(routeConfig);
         }
-        tunnel.apply(handshakes.retry(desired, actual, tunnel::read, pass.now()));
+
         gateway.reconcile(netmap, self, desired.mtu(), networks);
         host.reconcile(netmap, self, networks.hasHostInterface());
         return true;
     }
 
+    private void deleteInterfaces() throws IOException {
+        coordinator.suspend();
+        tunnel.tearDown();
+        gateway.tearDown();
+    }
+
     private RouteConfig routeConfig(Pass pass, DesiredWireGuardState desired) {
-        return routing.create(pass.netmap(), pass.self(), desired, networks.physicalNetworks(), client.managers());
+        return routing.create(
+                pass.netmap(),
+                pass.self(),
+                desired,
+                networks.physicalNetworks(),
+                coordinator.agentPorts(),
+                client.managers());
     }
 
     /** Configures routing so that overlay traffic uses only the tunnels. A failure is logged once, not thrown. */
@@ -429,41 +432,40 @@ final class ReconcileLoop {
         Netmap netmap = pass.netmap();
         boolean full = pass.isFull();
         ReconcileStatus before = reporter.status();
-        PeerStats stats = full ? PeerStats.of(netmap, paths.selected(), pass.actual(), pass.now()) : before.stats();
+        PathReport connections = coordinator.report(pass.now());
+        PeerStats stats =
+                full ? PeerStats.of(netmap, paths.selected(), connections, pass.actual(), pass.now()) : before.stats();
         Instant observedAt = full ? pass.now() : before.observedAt();
         ReconcileStatus after = before.after(netmap.stateVersion(), plan, stats, observedAt);
-        reporter.report(after, full && netmap.isRotating());
-        if (full && plan.changes().isEmpty()) {
+        reporter.report(after, netmap.members().stream().anyMatch(Member::isMoving));
+        // A pair may have woken up after its other end reported that it had nothing to move.
+        boolean awaitsMove = plan.pendingPeers().stream().map(NodeId::new).anyMatch(paths::isResponsive);
+        if (full && plan.changes().isEmpty() && !awaitsMove) {
             rotator.publishNextKey(pass.self(), pass.actual());
         }
         return !after.hasSameProgress(before);
     }
 
     /** Returns the delay before the next reconcile pass. If this pass converged, the next may be incremental. */
-    private Duration scheduleNext(Pass pass, ReconcilePlan plan, boolean progressed) {
-        Netmap netmap = pass.netmap();
-        if (!pass.isFull()) {
-            if (plan.convergesWhenApplied()) {
-                scope.markConverged(netmap);
-            }
-            return ReconcileScheduler.min(paths.nextDelay(), scope.untilResync(clock.nanoTime()));
-        }
-        boolean rotationInProgress =
-                pass.self().rotation() != null && !plan.changes().isEmpty();
-        if (plan.convergesWhenApplied() && !handshakes.isWaiting() && !rotationInProgress) {
+    private Duration scheduleNext(Pass pass, DesiredWireGuardState desired, ReconcilePlan plan, boolean progressed) {
+        Duration resync = scope.untilResync(clock.nanoTime());
+        Duration delay = ReconcileScheduler.min(paths.nextDelay().orElse(resync), resync);
+        boolean rotates = pass.self().rotation() != null || desired.spare() != null;
+        if (plan.convergesWhenApplied()
+                && (pass.self().rotation() == null || plan.changes().isEmpty())) {
             scheduler.resetBackoff();
-            if (roaming.isAnnouncing(pass.now())) {
-                return ReconcileScheduler.min(RoamingDetector.ANNOUNCE_INTERVAL, paths.nextDelay());
+            if (isAnnouncing(pass.now())) {
+                return ReconcileScheduler.min(RoamingDetector.ANNOUNCE_INTERVAL, delay);
             }
-            if (!netmap.isRotating()) {
-                scope.markConverged(netmap);
+            if (!rotates) {
+                scope.markConverged(pass.netmap());
             }
-            return paths.nextDelay();
+            return delay;
         }
-        if (netmap.isRotating()) {
+        if (rotates) {
             scheduler.markUrgent();
         }
-        return ReconcileScheduler.min(scheduler.nextPollDelay(progressed), paths.nextDelay());
+        return ReconcileScheduler.min(scheduler.nextPollDelay(progressed), delay);
     }
 
     /**
@@ -472,6 +474,7 @@ final class ReconcileLoop {
      */
     void tearDown() {
         try {
+            coordinator.suspend();
             tunnel.tearDown();
             Set<Integer> ports = gateway.tearDown();
             host.clear();
@@ -484,10 +487,21 @@ final class ReconcileLoop {
         }
     }
 
-    /** Stops pinging peers. Also wakes this loop if it is waiting, so that it can shut down. Thread-safe. */
+    /** Wakes this loop if it is waiting, so that it can shut down. Thread-safe. */
     void stop() {
-        prober.close();
         scheduler.wake();
+    }
+
+    /** Points WireGuard at the peers' own endpoints, so that idle tunnels can come up without the agent. */
+    void handOver() {
+        Netmap netmap = receiver.netmap();
+        try {
+            tunnel.apply(netmap == null ? List.of() : paths.handOver(netmap));
+        } catch (NetworkConfigException e) {
+            LOGGER.log(Level.WARNING, "Idle tunnels stay down until the agent runs again: {0}", e.getMessage());
+        }
+        coordinator.suspend();
+        var unused = coordinator.report(clock.instant());
     }
 
     /** Releases this loop's monitors and sockets at shutdown. The tunnels stay up. */
@@ -495,6 +509,6 @@ final class ReconcileLoop {
         tunnel.release();
         gateway.release();
         host.release();
-        signaler.close();
+        coordinator.close();
     }
 }

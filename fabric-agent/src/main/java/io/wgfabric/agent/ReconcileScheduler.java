@@ -8,7 +8,7 @@ import java.util.concurrent.locks.ReentrantLock;
 /**
  * Schedules the agent's next reconcile pass. It runs immediately after a change, soon while changes are pending, and
  * less often on an overloaded host. Confined to the reconcile thread, except for {@link #wake} and
- * {@link #onLinkChange}.
+ * {@link #wakeSoon}.
  */
 final class ReconcileScheduler {
     /** The default interval between periodic reconcile passes. */
@@ -30,7 +30,7 @@ final class ReconcileScheduler {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private boolean pending;
-    private boolean linkEventPending;
+    private boolean pendingSoon;
 
     private Duration pollDelay = MIN_POLL_DELAY;
     private Duration lastPassDuration = Duration.ZERO;
@@ -53,11 +53,11 @@ final class ReconcileScheduler {
         }
     }
 
-    /** Schedules a reconcile pass to run within one second. Called when the host's links, addresses or rules change. */
-    void onLinkChange() {
+    /** Schedules a reconcile pass to run within one second. A burst of calls causes one pass. */
+    void wakeSoon() {
         lock.lock();
         try {
-            linkEventPending = true;
+            pendingSoon = true;
             changed.signalAll();
         } finally {
             lock.unlock();
@@ -67,15 +67,6 @@ final class ReconcileScheduler {
     void startPass() {
         passStartNanos = clock.nanoTime();
         urgent = false;
-    }
-
-    /** Sleeps for the given duration. The time is excluded from the measured cost of the reconcile pass. */
-    void sleep(Duration duration) {
-        long deadline = clock.nanoTime() + duration.toNanos();
-        for (long remaining = duration.toNanos(); remaining > 0; remaining = deadline - clock.nanoTime()) {
-            clock.park(remaining);
-        }
-        passStartNanos += duration.toNanos();
     }
 
     /** Shortens the pause before the next reconciliation. Call it when other nodes are waiting for this one. */
@@ -102,17 +93,16 @@ final class ReconcileScheduler {
         Duration delay = throttle(requested, elapsed, lastPassDuration, urgent);
         lastPassDuration = elapsed;
         long deadline = clock.nanoTime() + delay.toNanos();
-        long linkDeadline = clock.nanoTime() + RETRY_DELAY.toNanos();
+        long soonDeadline = clock.nanoTime() + RETRY_DELAY.toNanos();
         lock.lock();
         try {
             long remaining = delay.toNanos();
             while (!pending && remaining > 0) {
-                clock.await(
-                        changed, linkEventPending ? Math.min(remaining, linkDeadline - clock.nanoTime()) : remaining);
-                remaining = (linkEventPending && linkDeadline < deadline ? linkDeadline : deadline) - clock.nanoTime();
+                clock.await(changed, pendingSoon ? Math.min(remaining, soonDeadline - clock.nanoTime()) : remaining);
+                remaining = (pendingSoon && soonDeadline < deadline ? soonDeadline : deadline) - clock.nanoTime();
             }
             pending = false;
-            linkEventPending = false;
+            pendingSoon = false;
         } finally {
             lock.unlock();
         }

@@ -69,6 +69,7 @@ final class RouteConfigFactory {
             Member self,
             DesiredWireGuardState desired,
             Set<Prefix> physicalNetworks,
+            Set<Integer> agentPorts,
             Collection<String> managers) {
         Set<Integer> ports = new TreeSet<>(ports(self));
         GatewaySettings gateways = netmap.gateways();
@@ -90,6 +91,7 @@ final class RouteConfigFactory {
                         .toList(),
                 physicalNetworks,
                 ports,
+                agentPorts,
                 self.api() == null ? Set.of() : Set.of(port(self.api())),
                 managerEndpoints(netmap, self, managers),
                 exitNode != null,

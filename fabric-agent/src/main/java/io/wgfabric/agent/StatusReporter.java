@@ -40,8 +40,6 @@ import org.jspecify.annotations.Nullable;
 final class StatusReporter {
     private static final Logger LOGGER = System.getLogger(StatusReporter.class.getName());
 
-    private static final String HEARTBEAT_PATH = "/v1/heartbeat";
-
     /** The number of heartbeats before another manager is chosen to receive heartbeat copies (30 minutes). */
     private static final int SECONDARY_ROTATION_PERIOD = 360;
 
@@ -66,6 +64,7 @@ final class StatusReporter {
     private final EndpointPublisher endpoints;
     private final AgentlessDeviceGateway gateway;
     private final KeyRotator rotator;
+    private final PathCoordinator paths;
     private final ScheduledExecutorService executor;
     private final InstantSource clock;
     private final Instant startedAt;
@@ -102,6 +101,7 @@ final class StatusReporter {
             EndpointPublisher endpoints,
             AgentlessDeviceGateway gateway,
             KeyRotator rotator,
+            PathCoordinator paths,
             ScheduledExecutorService executor,
             InstantSource clock) {
         this.node = node;
@@ -112,12 +112,14 @@ final class StatusReporter {
         this.endpoints = endpoints;
         this.gateway = gateway;
         this.rotator = rotator;
+        this.paths = paths;
         this.executor = executor;
         this.clock = clock;
         startedAt = clock.instant();
     }
 
     void start() {
+        paths.onRelayChange(() -> executor.execute(this::publishEndpoints));
         long period = NodePresenceTracker.HEARTBEAT_INTERVAL.toMillis();
         ScheduledFuture<?> unused =
                 executor.scheduleWithFixedDelay(() -> runHeartbeat(true), 0, period, TimeUnit.MILLISECONDS);
@@ -125,6 +127,7 @@ final class StatusReporter {
 
     /** Handles a new connection to a manager. Sends a heartbeat now if heartbeats are being skipped. */
     void onStreamOpened() {
+        paths.verifyRelays();
         executor.execute(() -> {
             if (suppressor.isIdle()) {
                 heartbeatNow();
@@ -213,9 +216,7 @@ final class StatusReporter {
             boolean stunDue = suppressor.isPeriodEnd(DIAGNOSTICS_PERIOD);
             send();
             endpoints.publishIpv6State(receiver.netmap(), receiver.self());
-            if (endpoints.publish(receiver.self(), stunDue, this::queryObservedEndpoint)) {
-                scheduleHeartbeat(EndpointPublisher.DISCOVERY_INTERVAL);
-            }
+            publishEndpoints(stunDue);
             if (gateway.isMissingKeys()) {
                 String path = "/v1/nodes/" + node + "/gateway-keys";
                 gateway.setKeys(client.call("GET", path, null, GatewayKeys.class, RESPONSE_TIMEOUT));
@@ -223,6 +224,7 @@ final class StatusReporter {
         } catch (ControlPlaneException e) {
             LOGGER.log(Level.DEBUG, "Failed to send a heartbeat: {0}", e.getMessage());
             warnIfUnreachable(e);
+            paths.verifyRelays();
             if (e.is(ApiProblemType.CERTIFICATE_EXPIRED)) {
                 renewer.markExpired();
             }
@@ -235,6 +237,27 @@ final class StatusReporter {
         }
     }
 
+    /** Publishes the endpoint that the relays see, without waiting for the next heartbeat. */
+    private void publishEndpoints() {
+        try {
+            if (lastContact != null && !paths.reflexiveEndpoints().isEmpty()) {
+                publishEndpoints(false);
+            }
+        } catch (RuntimeException | IOException e) {
+            LOGGER.log(Level.DEBUG, "Failed to report the endpoints of this node: {0}", e.getMessage());
+        }
+    }
+
+    private void publishEndpoints(boolean stunDue) throws IOException {
+        if (endpoints.publish(receiver.self(), stunDue, this::queryObservedEndpoint)) {
+            scheduleHeartbeat(EndpointPublisher.DISCOVERY_INTERVAL);
+        }
+    }
+
+    private String heartbeatPath() {
+        return "/v1/heartbeat?onDemand=" + paths.isOnDemand();
+    }
+
     private void send() {
         long stream = receiver.currentStream();
         // Capture the status first, so that a change made while the heartbeat is built is reported next time.
@@ -244,10 +267,10 @@ final class StatusReporter {
         ControlPlaneClient target = stream != 0 && idleStatus != null ? client.preferringStreamManager() : client;
         if (suppressor.tryCopy()) {
             client.sendToSecondary(
-                    suppressor.count() / SECONDARY_ROTATION_PERIOD, HEARTBEAT_PATH, heartbeat, RESPONSE_TIMEOUT);
+                    suppressor.count() / SECONDARY_ROTATION_PERIOD, heartbeatPath(), heartbeat, RESPONSE_TIMEOUT);
         }
         suppressor.recordSent();
-        String path = idleStatus == null ? HEARTBEAT_PATH : HEARTBEAT_PATH + "?rest=true&quiet=true";
+        String path = idleStatus == null ? heartbeatPath() : heartbeatPath() + "&rest=true&quiet=true";
         String body = target.call("POST", path, heartbeat, String.class, RESPONSE_TIMEOUT);
         lastContact = clock.instant();
         if (warnedUnreachable) {
@@ -260,20 +283,23 @@ final class StatusReporter {
         }
     }
 
-    /** Returns whether this node may skip heartbeats. Behind a NAT it may not: the responses tell its endpoint. */
+    /** Returns whether this node may skip heartbeats. A static node behind a NAT learns its endpoint from them. */
     private boolean canIdle() {
         Netmap.Member self = receiver.self();
-        return self != null && self.endpoints().reflexive() == null && duty == null && !gateway.isMissingKeys();
+        return self != null
+                && (self.endpoints().reflexive() == null || paths.isOnDemand())
+                && duty == null
+                && !gateway.isMissingKeys();
     }
 
     /** Builds a heartbeat without the constantly changing counters and ages. Used to detect status changes. */
     private Heartbeat stableStatus() {
         ReconcileStatus current = status;
-        List<TunnelStatus> relayed = current.stats().reports().stream()
-                .filter(pair -> pair.via() != null)
+        List<TunnelStatus> tunnels = current.stats().reports().stream()
+                .map(pair -> new TunnelStatus(pair.other(), null, pair.via()))
                 .limit(Heartbeat.MAX_PAIRS)
                 .toList();
-        return buildHeartbeat(current, null, relayed);
+        return buildHeartbeat(current, null, tunnels);
     }
 
     private Heartbeat buildHeartbeat() {
@@ -312,7 +338,8 @@ final class StatusReporter {
                         ? filter.exitSubnets().stream()
                                 .limit(Heartbeat.MAX_EXIT_SUBNETS)
                                 .toList()
-                        : null);
+                        : null,
+                null);
     }
 
     private void scheduleHeartbeat(Duration delay) {
@@ -329,7 +356,7 @@ final class StatusReporter {
     private void queryObservedEndpoint(String manager) {
         try {
             Heartbeat heartbeat = buildHeartbeat();
-            String body = client.callOnce(manager, "POST", HEARTBEAT_PATH, heartbeat, String.class, RESPONSE_TIMEOUT);
+            String body = client.callOnce(manager, "POST", heartbeatPath(), heartbeat, String.class, RESPONSE_TIMEOUT);
             var unused = handleResponse(manager, body);
         } catch (ControlPlaneException e) {
             String message = "Failed to discover the public address of this node through manager {0}: {1}";
@@ -348,6 +375,9 @@ final class StatusReporter {
         reportExitSubnets = Boolean.TRUE.equals(response.reportExitSubnets());
         gateway.setDialTargets(duty == null ? List.of() : duty.calls());
         endpoints.onObserved(manager, response.seen());
+        if (paths.isOnDemand()) {
+            paths.setStaticPeers(response.staticPeers());
+        }
         return response;
     }
 }

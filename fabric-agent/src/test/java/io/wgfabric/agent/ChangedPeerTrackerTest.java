@@ -31,7 +31,6 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which peers a reconcile pass covers after a change. Nodes join in numerical order. */
@@ -74,14 +73,14 @@ class ChangedPeerTrackerTest {
     private @Nullable PeerSubset next(NodeId... unstable) {
         members.sort(Comparator.comparing(Member::id));
         Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);
-        PeerSubset subset = scope.next(netmap, self, Set.of(unstable), Set.of(), now);
+        PeerSubset subset = scope.next(netmap, self, Set.of(unstable), true, now);
         scope.markConverged(netmap);
         return subset;
     }
 
     @ParameterizedTest
     @ValueSource(ints = {10, 100, 1_000})
-    void newPeerReadsOnlyItsEntryAndHubs(int size) {
+    void newPeerReadsOnlyItsEntry(int size) {
         convergeWith(size);
         Member newPeer = member(size + 1, null);
         members.add(newPeer);
@@ -89,7 +88,7 @@ class ChangedPeerTrackerTest {
         PeerSubset subset = Objects.requireNonNull(next());
 
         assertEquals(List.of(newPeer), subset.reconciled().members());
-        assertEquals(HUBS + 1, subset.keys(subset.evaluated()).size());
+        assertEquals(1, subset.keys(subset.evaluated()).size());
     }
 
     @Test
@@ -128,7 +127,7 @@ class ChangedPeerTrackerTest {
         members.remove(member(4, null));
         assertTrue(next() != null);
         members.add(member(4, null));
-        assertNull(next(), "full pass expected when this node initiates a handshake with an older node");
+        assertTrue(next() != null);
         scope.requestFullPass();
         assertNull(next(), "full pass expected after an external interface change");
     }
@@ -152,8 +151,8 @@ class ChangedPeerTrackerTest {
         convergeWith(10);
         Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);
 
-        assertTrue(scope.next(netmap, self, Set.of(), Set.of(), now) != null);
-        assertNull(scope.next(netmap, self, Set.of(), Set.of(), now));
+        assertTrue(scope.next(netmap, self, Set.of(), true, now) != null);
+        assertNull(scope.next(netmap, self, Set.of(), true, now));
     }
 
     private void setCounters(long received, long sent, long bytes) {
@@ -168,24 +167,27 @@ class ChangedPeerTrackerTest {
         return netmap;
     }
 
-    private @Nullable PeerSubset resync(Netmap netmap, NodeId... unconnected) {
+    private @Nullable PeerSubset resync(Netmap netmap) {
+        return resync(netmap, true);
+    }
+
+    private @Nullable PeerSubset resync(Netmap netmap, boolean pathsIdle) {
         now += ReconcileScheduler.RESYNC_INTERVAL.toNanos();
-        PeerSubset subset = scope.next(netmap, self, Set.of(), Set.of(unconnected), now);
+        PeerSubset subset = scope.next(netmap, self, Set.of(), pathsIdle, now);
         scope.markConverged(netmap);
         return subset;
     }
 
     @ParameterizedTest
-    @CsvSource({"10, 12", "33, 3", "100, 2", "1000, 2"})
-    void largerIdleMeshIsReadLessOften(int size, int readsPerMinute) {
+    @ValueSource(ints = {10, 100, 1_000})
+    void idleMeshIsReadOnceAMinute(int size) {
         Netmap netmap = idleMeshOf(size);
         int reads = 0;
         for (int round = 1; round <= 12; round++) {
-            setCounters(7 + round, 9 + round, 1_000 + 88 * round);
             PeerSubset subset = resync(netmap);
             reads += subset == null || !subset.idle() ? 1 : 0;
         }
-        assertEquals(readsPerMinute, reads);
+        assertEquals(1, reads);
     }
 
     @Test
@@ -193,7 +195,7 @@ class ChangedPeerTrackerTest {
         Netmap netmap = idleMeshOf(100);
         setCounters(7, 10, 1_060);
         assertNull(resync(netmap), "full pass expected after a packet gets no reply");
-        setCounters(107, 110, 1_061 + 100 * ChangedPeerTracker.PING_BYTES);
+        setCounters(107, 110, 21_060);
         assertNull(resync(netmap), "full pass expected after application traffic");
         setCounters(0, 3, 0);
         assertNull(resync(netmap), "full pass expected after the interface is recreated");
@@ -205,11 +207,11 @@ class ChangedPeerTrackerTest {
     }
 
     @Test
-    void reconcilesUnconnectedPeerOnlyOnResync() {
+    void activeConnectionIsReadOnEveryResync() {
         Netmap netmap = idleMeshOf(100);
-        PeerSubset subset = Objects.requireNonNull(resync(netmap, NodeId.of(70)));
-        assertEquals(List.of(member(70, null)), subset.reconciled().members());
-        assertTrue(Objects.requireNonNull(scope.next(netmap, self, Set.of(), Set.of(NodeId.of(70)), now + SECOND))
+
+        assertNull(resync(netmap, false));
+        assertTrue(Objects.requireNonNull(scope.next(netmap, self, Set.of(), false, now + SECOND))
                 .idle());
     }
 }

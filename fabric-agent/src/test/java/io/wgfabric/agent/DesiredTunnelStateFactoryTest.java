@@ -255,7 +255,7 @@ class DesiredTunnelStateFactoryTest {
         Member relay = other(null);
         Member behindNat = member(3, WireGuardKeys.generate().publicKeys(), underlay(3), null);
         Netmap netmap = netmap(self, relay, behindNat);
-        PeerPath relayed = new PeerPath.Relayed(relay.id(), new PeerPath.Direct(null, false, 0));
+        PeerPath relayed = new PeerPath.ViaHub(relay.id(), new PeerPath.Direct(null, false, 0));
         LocalContext context = context(Map.of(relay.id(), DIRECT, behindNat.id(), relayed), List.of(), null);
         DesiredWireGuardState network = DesiredTunnelStateFactory.of(netmap, self, ownKeys, context);
 
@@ -359,7 +359,7 @@ class DesiredTunnelStateFactoryTest {
         assertTrue(hasDefaultRoute(withExit.peers().get(1)));
         assertTrue(withExit.pools().contains(defaultRoute));
 
-        paths = Map.of(first.id(), DIRECT, second.id(), new PeerPath.Relayed(first.id(), DIRECT));
+        paths = Map.of(first.id(), DIRECT, second.id(), new PeerPath.ViaHub(first.id(), DIRECT));
         DesiredWireGuardState relayed =
                 DesiredTunnelStateFactory.of(netmap, self, ownKeys, context(paths, List.of(), second.id()));
         assertTrue(relayed.peers().stream().noneMatch(DesiredTunnelStateFactoryTest::hasDefaultRoute));

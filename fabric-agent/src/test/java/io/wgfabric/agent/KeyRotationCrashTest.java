@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.paths.PathSelector;
-import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.wireguard.FakeWireGuardBackend;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
@@ -31,6 +29,7 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.peering.PeerPath;
+import io.wgfabric.core.peering.StaticPeer;
 import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -218,8 +217,7 @@ class KeyRotationCrashTest {
                 PublicKey key = actual.slot(slot).publicKey();
                 assertTrue(key == null || node.stored.allPublic().contains(key), context);
             }
-            Map<NodeId, PeerPath> paths =
-                    new PathSelector().select(node.netmap, node.self(), actual, other -> PingResult.NONE, NOW);
+            Map<NodeId, PeerPath> paths = StaticPeer.paths(node.netmap, node.self());
             var local = new DesiredTunnelStateFactory.LocalContext(paths, null, 1420, List.of(), null, node.psks::get);
             DesiredWireGuardState desired = DesiredTunnelStateFactory.of(node.netmap, node.self(), node.stored, local);
             ReconcilePlan plan = Reconciler.reconcile(desired, actual, NOW);

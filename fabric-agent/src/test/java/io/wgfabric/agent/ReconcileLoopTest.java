@@ -230,6 +230,16 @@ class ReconcileLoopTest {
         }
 
         @Override
+        public boolean canSharePorts() {
+            return false;
+        }
+
+        @Override
+        public String sharePorts(Map<Integer, Integer> ports) {
+            throw new AssertionError("this host cannot share ports");
+        }
+
+        @Override
         public void applyLeakGuard(RouteConfig config) {
             effects.add("leak guard");
         }

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -409,6 +410,26 @@ public final class ControlPlaneClient {
         return listed.contains(manager)
                 ? this
                 : forManagers(Stream.concat(Stream.of(manager), listed.stream()).toList());
+    }
+
+    /**
+     * Sends binary content to one manager, without retrying. May block while it resolves the manager's name.
+     *
+     * @param timeout the time limit for the response headers
+     */
+    public <T> CompletableFuture<HttpResponse<T>> sendAsync(
+            String manager,
+            String method,
+            String path,
+            byte[] body,
+            HttpResponse.BodyHandler<T> handler,
+            Duration timeout) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + manager + path))
+                .timeout(timeout)
+                .header("Content-Type", "application/octet-stream")
+                .method(method, BodyPublishers.ofByteArray(body))
+                .build();
+        return clients.get(isSlow()).sendAsync(request, handler);
     }
 
     /** Moves the manager that last streamed netmaps to the end of the failover order. */

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.metrics;
 
+import io.wgfabric.agent.paths.PathReport;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
@@ -10,6 +11,7 @@ import io.wgfabric.core.wire.Heartbeat.TrafficStats;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -22,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param livePeers the number of peers with a live session on the main interface
  * @param traffic null until the interfaces have been read
- * @param reports one report per peer, in netmap order
+ * @param reports one report per peer that is not idle, in netmap order
  */
 public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<TunnelStatus> reports) {
     public static final PeerStats NONE = new PeerStats(0, null, List.of());
@@ -31,13 +33,24 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
         reports = List.copyOf(reports);
     }
 
-    public static PeerStats of(Netmap netmap, Map<NodeId, PeerPath> paths, ObservedWireGuardState actual, Instant now) {
+    public static PeerStats of(
+            Netmap netmap,
+            Map<NodeId, PeerPath> paths,
+            PathReport connections,
+            ObservedWireGuardState actual,
+            Instant now) {
+        Map<NodeId, PathReport.Connection> active = new HashMap<>();
+        connections.connections().forEach(connection -> active.put(connection.peer(), connection));
         List<TunnelStatus> reports = new ArrayList<>();
         for (Netmap.Member member : netmap.members()) {
             PeerPath path = paths.get(member.id());
-            if (path instanceof PeerPath.Relayed relayed) {
-                reports.add(TunnelStatus.relayed(member.id(), relayed.via()));
-            } else if (path != null) {
+            PathReport.Connection connection = active.get(member.id());
+            NodeId via = path instanceof PeerPath.ViaHub viaHub
+                    ? viaHub.hub()
+                    : connection == null ? null : connection.relay();
+            if (via != null && !via.equals(member.id())) {
+                reports.add(TunnelStatus.relayed(member.id(), via));
+            } else if (path instanceof PeerPath.Direct || connection != null) {
                 Stream<ObservedPeerState> entries = Stream.of(
                                 actual.main().peers().get(member.keys().main()),
                                 actual.spare().peers().get(member.keys().spare()))

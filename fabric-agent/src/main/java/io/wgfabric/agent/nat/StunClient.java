@@ -28,7 +28,7 @@ public final class StunClient {
      */
     public static Optional<Endpoint> query(DatagramSocket socket, InetSocketAddress server, Duration timeout)
             throws IOException {
-        byte[] id = new byte[StunCodec.TRANSACTION_BYTES];
+        byte[] id = new byte[StunMessage.TRANSACTION_BYTES];
         RANDOM.nextBytes(id);
         Bytes transaction = Bytes.of(id);
         byte[] request = StunCodec.request(transaction);
@@ -48,7 +48,7 @@ public final class StunClient {
 
     private static Optional<Endpoint> await(
             DatagramSocket socket, InetSocketAddress server, Bytes transaction, long deadline) throws IOException {
-        DatagramPacket packet = new DatagramPacket(new byte[StunCodec.MAX_BYTES + 1], StunCodec.MAX_BYTES + 1);
+        DatagramPacket packet = new DatagramPacket(new byte[StunMessage.MAX_BYTES + 1], StunMessage.MAX_BYTES + 1);
         while (true) {
             long remainingNanos = deadline - System.nanoTime();
             if (remainingNanos <= 0) {

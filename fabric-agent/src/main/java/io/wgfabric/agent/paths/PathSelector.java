@@ -1,251 +1,467 @@
 package io.wgfabric.agent.paths;
 
+import io.wgfabric.agent.paths.PeerConnectionManager.Snapshot;
+import io.wgfabric.agent.paths.PeerConnectionManager.Update;
+import io.wgfabric.agent.relay.RelayAddress;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.peering.EndpointCandidate;
+import io.wgfabric.core.peering.HubSelector;
 import io.wgfabric.core.peering.PeerPath;
-import io.wgfabric.core.peering.Reachability;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects a direct or relayed path to each peer. Both ends decide independently from the same netmap and their
- * WireGuard state, and reach the same result without negotiation. Not thread-safe; the caller supplies the time.
+ * Decides, for the reconcile loop, how WireGuard reaches each peer. A spoke reaches other spokes through its hub. A pair
+ * in which one end cannot connect on demand gets a {@linkplain StaticPathSelector static path}. Every other pair follows
+ * its {@link PeerConnection}.
  *
- * <p>If either end is reachable, the path starts direct and uses a relay only while there is no session. If both ends
- * are behind NATs, it starts relayed and both ends attempt hole punching. One starts slightly later than the other, so
- * that each opens its own NAT and their handshakes do not collide. Both switch to the direct path once a session
- * exists, and fall back to the relay when it goes silent.
+ * <p>Confined to the reconcile thread unless a method states otherwise.
  */
-public final class PathSelector {
-    /** The maximum wait for a WireGuard session on a direct path. Traffic then falls back to a relay. */
-    static final Duration DIRECT_TIMEOUT = Duration.ofSeconds(15);
+public final class PathSelector implements AutoCloseable {
+    /** The interval between reads of WireGuard's counters while a path is in doubt. */
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long each endpoint of a peer is tried. Exceeds WireGuard's REKEY_TIMEOUT, to allow one retry. */
-    static final Duration CANDIDATE_TIMEOUT = Duration.ofSeconds(8);
+    /** How long after a switch to a relay the peer's last direct packets can still make WireGuard roam back. */
+    private static final long SWITCH_MILLIS = 3_000;
 
-    /** How long the responding node delays its handshake in NAT hole punching. The initiator goes first. */
-    static final Duration HEAD_START = Duration.ofMillis(300);
-
-    /** How long both peers keep using the relay after a direct handshake. {@link #SWITCH_GRACE} is added. */
-    static final Duration SWITCH_DELAY = Duration.ofMillis(250);
-
-    /** The delay before switching from a relay to a direct path. It gives the other peer time to get ready. */
-    static final Duration SWITCH_GRACE = Duration.ofMillis(150);
+    /** How long a check from a peer outweighs the managers' list, which follows an upgrade with a delay. */
+    private static final long CHECK_PROOF_MILLIS = 60_000;
 
     /**
-     * The time allowed for sending a last message to a peer before its WireGuard entry is removed. The message says
-     * that this node is abandoning the direct path.
-     */
-    private static final Duration SIGNAL_FLUSH_DELAY = Duration.ofMillis(50);
-
-    /** The maximum interval between path evaluations. */
-    static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
-
-    private final Map<NodeId, PeerPathState> states = new HashMap<>();
-    private Map<NodeId, PeerPath> selected = new LinkedHashMap<>();
-    private Set<NodeId> unstable = new HashSet<>();
-
-    /** The peers for which a direct WireGuard session is wanted but not established. */
-    private final Set<NodeId> unconnected = new HashSet<>();
-
-    private List<NodeId> liveRelays = List.of();
-
-    private Set<NodeId> monitored = new TreeSet<>();
-    private Set<NodeId> suspected = new TreeSet<>();
-    private Set<NodeId> abandoned = new TreeSet<>();
-    private Duration nextDelay = IDLE_INTERVAL;
-    private @Nullable NodeId hub;
-    private @Nullable Instant switchAt;
-
-    /**
-     * Selects the path to every other node. In a hub topology, a spoke reaches hubs directly and all other nodes
-     * through one hub, or not at all if there is no hub.
+     * The inputs of a path selection.
      *
-     * @param pings the ping results for the nodes in {@link #monitored}
-     * @param wallClock the current time on the clock used for the handshake times in {@code actual}
+     * @param keys the private keys that the interfaces have after this pass
+     * @param actual must include the entries of the peers whose paths are selected
      */
-    public Map<NodeId, PeerPath> select(
+    public record Input(
             Netmap netmap,
             Member self,
+            Function<InterfaceSlot, PrivateKey> keys,
             ObservedWireGuardState actual,
-            Function<NodeId, PingResult> pings,
-            Instant wallClock) {
-        states.keySet().retainAll(netmap.agents().stream().map(Member::id).collect(Collectors.toSet()));
-        selected = new LinkedHashMap<>();
-        unconnected.clear();
-        select(netmap, netmap, self, actual, pings, wallClock);
-        return selected();
+            Instant now) {
+        private ObservedInterfaceState observed(InterfaceSlot slot) {
+            return slot == InterfaceSlot.MAIN ? actual.main() : actual.spare();
+        }
+
+        private @Nullable ObservedPeerState entry(Member peer, InterfaceSlot slot) {
+            return observed(slot).peers().get(peer.keys().key(slot));
+        }
+
+        private boolean isLive(Member peer, InterfaceSlot slot) {
+            ObservedPeerState entry = entry(peer, slot);
+            return entry != null && entry.isLive(now);
+        }
+
+        private boolean isSpoke() {
+            return netmap.isSpoke(self);
+        }
+    }
+
+    private final @Nullable String localManager;
+    private final StaticPathSelector staticPaths = new StaticPathSelector();
+    private final HubMonitor hubMonitor;
+    private final SessionHistory sessions;
+    private final Map<NodeId, PeerPath> selected = new HashMap<>();
+
+    /** The connection that carries each on-demand peer's traffic, if it is not idle. */
+    private final Map<NodeId, Snapshot> active = new TreeMap<>();
+
+    /** The static peers without a direct session. */
+    private final Set<NodeId> unconnected = new HashSet<>();
+
+    private volatile @Nullable Set<NodeId> staticPeers;
+    private @Nullable PeerConnectionManager connections;
+    private @Nullable NodeId hub;
+    private boolean isPingingHubs;
+
+    /**
+     * @param previous the report of the previous agent process
+     * @param localManager the {@code HOST:PORT} at which a manager's agent reaches its own manager; null on a peer
+     * @param onHubChange called on any thread when a hub has failed or recovered
+     */
+    public PathSelector(PathReport previous, @Nullable String localManager, Runnable onHubChange) {
+        this.localManager = localManager;
+        hubMonitor = new HubMonitor(onHubChange);
+        sessions = new SessionHistory(previous.sessions());
+        staticPeers = previous.staticPeers() == null ? null : Set.copyOf(previous.staticPeers());
+    }
+
+    /** Starts or, given null, stops connecting on demand. Must be followed by a selection for all peers. */
+    public void setConnections(@Nullable PeerConnectionManager newConnections) {
+        if (connections != null && newConnections == null) {
+            connections.configure(NodeEndpoints.NONE, List.of());
+            EnumSet.allOf(InterfaceSlot.class)
+                    .forEach(slot -> Objects.requireNonNull(connections).retain(slot, peer -> false));
+            active.clear();
+        }
+        connections = newConnections;
+    }
+
+    /** Sets the peers that cannot connect on demand, or null for all. Returns whether they changed. Thread-safe. */
+    public synchronized boolean setStaticPeers(@Nullable List<NodeId> peers) {
+        Set<NodeId> previous = staticPeers;
+        staticPeers = peers == null ? null : Set.copyOf(peers);
+        return !Objects.equals(previous, staticPeers);
+    }
+
+    /** Adds to the peers that cannot connect on demand. Returns whether they changed. Thread-safe. */
+    public synchronized boolean addStaticPeers(List<NodeId> peers) {
+        Set<NodeId> previous = staticPeers;
+        return previous != null
+                && setStaticPeers(
+                        Stream.concat(previous.stream(), peers.stream()).toList());
+    }
+
+    /** Selects the path to every other node. */
+    public void selectAll(Input input) throws IOException {
+        Set<NodeId> members = input.netmap().agents().stream().map(Member::id).collect(Collectors.toSet());
+        retain(members::contains);
+        if (connections != null) {
+            connections.configure(input.self().endpoints(), relays(input));
+        }
+        var unused = select(input, input.netmap().agents());
+        if (connections != null) {
+            Set<NodeId> onSpare =
+                    matching(path -> path instanceof PeerPath.OnDemand onDemand && onDemand.spare() != null);
+            connections.retain(InterfaceSlot.SPARE, onSpare::contains);
+        }
     }
 
     /**
-     * Chooses a direct or relayed path to each node in {@code subset}. Other paths stay unchanged.
+     * Selects the paths to some nodes, and leaves the others unchanged.
      *
-     * @param subset must include all hubs and all {@link #unstable} nodes
-     * @param actual must include the peer entries of those nodes
-     * @return whether other peer entries are affected, because a peer moved to or from a relay or the path to a relay
-     *     changed
+     * @return whether the result affects more than the WireGuard entries of plain peers
      */
-    public boolean select(
-            Netmap netmap,
-            Netmap subset,
-            Member self,
-            ObservedWireGuardState actual,
-            Function<NodeId, PingResult> pings,
-            Instant wallClock) {
-        PeerPathEvaluation evaluation = new PeerPathEvaluation(states, netmap, subset, self, actual, pings, wallClock);
-        nextDelay = evaluation.nextDelay;
-        unstable = new HashSet<>();
-        boolean affectsOthers = !evaluation.liveRelays.equals(liveRelays);
-        for (Member peer : subset.agents()) {
-            if (!peer.id().equals(self.id())) {
-                evaluation.nextDelay = IDLE_INTERVAL;
-                PeerPath path = evaluation.selectPath(peer);
-                PeerPath previous = path == null ? selected.remove(peer.id()) : selected.put(peer.id(), path);
-                affectsOthers |= !peer.isPlainPeer()
-                        ? !Objects.equals(previous, path)
-                        : !Objects.equals(via(previous), via(path));
-                if (evaluation.nextDelay.compareTo(IDLE_INTERVAL) < 0 || evaluation.hasLostDirectPath(peer.id())) {
-                    unstable.add(peer.id());
-                }
-                if (evaluation.isConnected(peer, path)) {
-                    unconnected.remove(peer.id());
-                } else {
-                    unconnected.add(peer.id());
-                }
-                nextDelay = PeerPathEvaluation.min(nextDelay, evaluation.nextDelay);
+    public boolean select(Input input, List<Member> members) throws IOException {
+        HubSelector hubs = new HubSelector(input.netmap());
+        NodeId previousHub = hub;
+        hub = input.isSpoke()
+                ? hubs.hubFor(input.self().id(), hubMonitor::isAlive).orElse(null)
+                : null;
+        List<Member> peers = members.stream()
+                .filter(member -> !member.id().equals(input.self().id()))
+                .toList();
+        List<Member> tunnels =
+                peers.stream().filter(peer -> !input.isSpoke() || peer.isHub()).toList();
+        Map<NodeId, PeerPath> paths = selectOnDemand(input, tunnels);
+        for (Member peer : tunnels) {
+            if (!paths.containsKey(peer.id())) {
+                paths.put(peer.id(), selectStatic(input, peer, hubs));
             }
         }
-        states.putAll(evaluation.states);
-        monitored = evaluation.monitored;
-        suspected = evaluation.suspected;
-        abandoned = evaluation.abandoned;
-        hub = evaluation.hub;
-        if (hub != null) {
-            unstable.add(hub);
+        boolean affectsOthers = !Objects.equals(previousHub, hub);
+        for (Member peer : peers) {
+            PeerPath path = paths.getOrDefault(peer.id(), hub == null ? null : new PeerPath.ViaHub(hub, null));
+            PeerPath previous = path == null ? selected.remove(peer.id()) : selected.put(peer.id(), path);
+            affectsOthers |= peer.isPlainPeer()
+                    ? !Objects.equals(hubOf(previous), hubOf(path))
+                    : !Objects.equals(previous, path);
+            affectsOthers |=
+                    path instanceof PeerPath.OnDemand onDemand ? onDemand.spare() != null : peer.rotation() != null;
         }
-        liveRelays = evaluation.liveRelays;
-        switchAt = evaluation.switchAt;
+        monitorHubs(input.netmap());
         return affectsOthers;
     }
 
-    /**
-     * Selects direct paths to newly joined nodes. This shortcut does not read WireGuard state. It is possible only if
-     * each new node can reach this node and initiates the handshake.
-     *
-     * @return whether the paths were selected; if false, nothing has changed
-     */
-    public boolean addNewPeers(Netmap netmap, List<Member> newPeers, Member self, Instant now) {
-        boolean eligible = unstable.isEmpty()
-                && (self.isHub() || !netmap.isHubAndSpoke())
-                && newPeers.stream()
-                        .allMatch(peer -> !states.containsKey(peer.id())
-                                && Reachability.isDirectlyReachable(self, peer)
-                                && !Reachability.initiates(self, peer));
-        if (!eligible) {
-            return false;
-        }
-        for (Member peer : newPeers) {
-            PeerPathState state = new PeerPathState(now);
-            state.direct = true;
-            state.attemptStart = now;
-            states.put(peer.id(), state);
-            selected.put(peer.id(), PeerPathEvaluation.direct(null, false));
+    private PeerPath selectStatic(Input input, Member peer, HubSelector hubs) {
+        boolean isLive = input.isLive(peer, InterfaceSlot.MAIN) || input.isLive(peer, InterfaceSlot.SPARE);
+        NodeId via = hubs.hubBetween(input.self().id(), peer.id(), hubMonitor::isAlive)
+                .orElse(null);
+        PeerPath path = staticPaths.select(input.netmap(), input.self(), peer, via, isLive, input.now());
+        if (!isLive || !(path instanceof PeerPath.Direct)) {
             unconnected.add(peer.id());
         }
-        return true;
+        return path;
     }
 
-    private static @Nullable NodeId via(@Nullable PeerPath path) {
-        return path instanceof PeerPath.Relayed relayed ? relayed.via() : null;
+    /** Returns the paths of those peers that connect on demand. */
+    private Map<NodeId, PeerPath> selectOnDemand(Input input, List<Member> peers) throws IOException {
+        Map<NodeId, PeerPath> paths = new HashMap<>();
+        peers.forEach(peer -> unconnected.remove(peer.id()));
+        if (connections == null) {
+            return paths;
+        }
+        Map<NodeId, Snapshot> main = update(connections, input, peers, InterfaceSlot.MAIN);
+        List<Member> onDemand = new ArrayList<>();
+        List<Member> onSpare = new ArrayList<>();
+        for (Member peer : peers) {
+            Snapshot connection = Objects.requireNonNull(main.get(peer.id()));
+            active.remove(peer.id());
+            if (!isListedAsStatic(peer) || connection.millisSinceCheck() < CHECK_PROOF_MILLIS) {
+                onDemand.add(peer);
+                if (input.self().preparesSpare() || input.self().usesSpare() || migrates(input, peer, connection)) {
+                    onSpare.add(peer);
+                }
+            }
+        }
+        Map<NodeId, Snapshot> spare = update(connections, input, onSpare, InterfaceSlot.SPARE);
+        for (Member peer : onDemand) {
+            if (selected.get(peer.id()) instanceof PeerPath.ViaHub) {
+                // The peer keeps sending through the hub until it sees a check.
+                connections.wake(peer.id());
+            }
+            paths.put(
+                    peer.id(),
+                    onDemandPath(input, peer, Objects.requireNonNull(main.get(peer.id())), spare.get(peer.id())));
+        }
+        return paths;
+    }
+
+    private PeerPath onDemandPath(Input input, Member peer, Snapshot main, @Nullable Snapshot spare) {
+        boolean spareIsActive = spare != null && spare.state().phase() != PathPhase.IDLE;
+        boolean mainIsActive = main.state().phase() != PathPhase.IDLE;
+        if (spare != null && spareIsActive && (!mainIsActive || isRoutedToSpare(input, peer))) {
+            active.put(peer.id(), spare);
+        } else if (mainIsActive) {
+            active.put(peer.id(), main);
+        }
+        PublicKey own = input.keys().apply(InterfaceSlot.MAIN).publicKey();
+        return new PeerPath.OnDemand(
+                endpoint(input, peer, InterfaceSlot.MAIN, main),
+                spare == null ? null : endpoint(input, peer, InterfaceSlot.SPARE, spare),
+                migrates(input, peer, main),
+                sessions.isLost(
+                        own,
+                        input.actual().main().publicKey(),
+                        peer.keys().main(),
+                        input.entry(peer, InterfaceSlot.MAIN),
+                        input.now()));
+    }
+
+    private boolean isListedAsStatic(Member peer) {
+        Set<NodeId> listed = staticPeers;
+        return listed == null || listed.contains(peer.id());
+    }
+
+    private Map<NodeId, Snapshot> update(
+            PeerConnectionManager manager, Input input, List<Member> peers, InterfaceSlot slot) throws IOException {
+        List<Update> updates = new ArrayList<>();
+        for (Member peer : peers) {
+            var config = new PeerConnection.Config(
+                    input.keys().apply(slot),
+                    peer.keys().key(slot),
+                    EndpointCandidate.toCheck(input.netmap(), input.self(), peer, slot),
+                    EndpointCandidate.unassisted(input.netmap(), input.self(), peer, slot)
+                            .orElse(null));
+            // A static peer's connection stays idle. It exists to notice when that peer starts to send checks.
+            boolean observed = !isListedAsStatic(peer) || selected.get(peer.id()) instanceof PeerPath.OnDemand;
+            updates.add(new Update(
+                    peer.id(),
+                    config,
+                    observed ? input.entry(peer, slot) : null,
+                    observed && input.isLive(peer, slot)));
+        }
+        return manager.update(slot, updates);
+    }
+
+    /** A pair moves to the spare interface only if it has traffic. Once there, it stays until it is moved back. */
+    private static boolean migrates(Input input, Member peer, Snapshot main) {
+        Member self = input.self();
+        boolean isOnSpare = input.isLive(peer, InterfaceSlot.SPARE) || isRoutedToSpare(input, peer);
+        return ((self.usesSpare() || peer.usesSpare()) && isOnSpare)
+                || ((self.isOnSpare() || peer.isOnSpare()) && main.state().phase() != PathPhase.IDLE);
+    }
+
+    private static boolean isRoutedToSpare(Input input, Member peer) {
+        return peer.addresses().stream()
+                .anyMatch(address -> input.actual().spare().routes().containsKey(address.toPrefix()));
+    }
+
+    /**
+     * Returns the endpoint that WireGuard should have. A handshake always starts at the proxy, so that it is arbitrated.
+     * WireGuard moves to the direct path by itself during that handshake, which must not be undone.
+     */
+    private static Endpoint endpoint(Input input, Member peer, InterfaceSlot slot, Snapshot connection) {
+        ObservedPeerState entry = input.entry(peer, slot);
+        boolean keepsKey = Objects.equals(
+                input.keys().apply(slot).publicKey(), input.observed(slot).publicKey());
+        if (entry == null || !keepsKey || !(connection.state().path() instanceof NetworkPath.Direct direct)) {
+            return connection.proxy();
+        }
+        if (entry.isLive(input.now())) {
+            return direct.endpoint();
+        }
+        boolean roamed = Objects.equals(direct.endpoint(), entry.endpoint())
+                && connection.state().phase() == PathPhase.DIRECT;
+        return roamed ? direct.endpoint() : connection.proxy();
+    }
+
+    /** Pings the hubs in use unless their checks already prove that they work, and those that have failed. */
+    private void monitorHubs(Netmap netmap) {
+        Set<NodeId> inUse = new HashSet<>();
+        selected.values().stream()
+                .map(PathSelector::hubOf)
+                .filter(Objects::nonNull)
+                .forEach(inUse::add);
+        if (hub != null) {
+            inUse.add(hub);
+        }
+        List<Member> hubs =
+                netmap.members().stream().filter(HubSelector::canForward).toList();
+        // Traffic from another hub suggests that the other spokes have left this one.
+        boolean anyActive = hubs.stream().anyMatch(member -> active.containsKey(member.id()));
+        isPingingHubs = false;
+        for (Member member : hubs) {
+            Snapshot connection = active.get(member.id());
+            boolean inDoubt = !(selected.get(member.id()) instanceof PeerPath.OnDemand)
+                    || (connection == null ? anyActive : connection.state().isSuspect());
+            if (!hubMonitor.isAlive(member.id()) || (inUse.contains(member.id()) && inDoubt)) {
+                hubMonitor.verify(member);
+                isPingingHubs = true;
+            }
+        }
+    }
+
+    private List<RelayAddress> relays(Input input) {
+        List<RelayAddress> relays = new ArrayList<>();
+        for (Member manager : input.netmap().members()) {
+            if (localManager != null && manager.id().equals(input.self().id())) {
+                relays.add(RelayAddress.local(manager.id(), localManager));
+            } else if (manager.api() != null && staticPeers != null) {
+                relays.add(RelayAddress.of(
+                        manager.id(), manager.api(), manager.endpoints().addresses()));
+            }
+        }
+        return relays;
+    }
+
+    private static @Nullable NodeId hubOf(@Nullable PeerPath path) {
+        return path instanceof PeerPath.ViaHub viaHub ? viaHub.hub() : null;
+    }
+
+    private Set<NodeId> matching(Predicate<PeerPath> predicate) {
+        return selected.entrySet().stream()
+                .filter(entry -> predicate.test(entry.getValue()))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+
+    /** Forgets the nodes that do not match. The predicate must be thread-safe. */
+    public void retain(Predicate<NodeId> keep) {
+        selected.keySet().removeIf(keep.negate());
+        active.keySet().removeIf(keep.negate());
+        unconnected.removeIf(keep.negate());
+        staticPaths.retain(keep);
+        hubMonitor.retain(keep);
+        if (connections != null) {
+            connections.retain(InterfaceSlot.MAIN, keep);
+        }
+    }
+
+    /** Confirms that the selected paths have been applied to WireGuard. */
+    public void commit() {
+        if (connections != null) {
+            connections.commit();
+        }
     }
 
     public Map<NodeId, PeerPath> selected() {
         return Collections.unmodifiableMap(selected);
     }
 
-    /** Returns the peers whose network path may change soon. Always includes the hub in use. */
-    public Set<NodeId> unstable() {
-        return unstable;
-    }
-
-    /** Returns the peers that have no direct WireGuard session. Their paths must be reevaluated periodically. */
-    public Set<NodeId> unconnected() {
-        return unconnected;
-    }
-
-    /** Returns how long to wait before pinging an idle peer. The time grows with the size of the mesh. */
-    public static Duration idleProbeInterval(int nodeCount) {
-        return PathFailureDetector.idleProbeInterval(nodeCount);
-    }
-
-    public void remove(NodeId node) {
-        states.remove(node);
-        selected.remove(node);
-        unconnected.remove(node);
-    }
-
-    /** Returns the hub that relays this node's traffic. Null unless this node is a spoke with a hub. */
+    /** Returns the hub that forwards this node's traffic. Null unless this node is a spoke with a hub. */
     public @Nullable NodeId hub() {
         return hub;
     }
 
-    /**
-     * Returns the nodes to ping periodically. These are the relays in use and the peers behind a NAT, whose paths may
-     * fail.
-     */
-    public Set<NodeId> monitored() {
-        return monitored;
+    /** Returns whether all paths stay as they are until there is traffic or the netmap changes. */
+    public boolean isIdle() {
+        return active.isEmpty() && unconnected.isEmpty() && !isPingingHubs;
     }
 
-    /** Returns the nodes that are suspected of being unreachable. They must be pinged immediately. */
-    public Set<NodeId> suspected() {
-        return suspected;
+    /** Returns the peers whose path is in doubt, and must be selected again after {@link #nextDelay}. */
+    public Set<NodeId> unsettled() {
+        Set<NodeId> unsettled = new HashSet<>();
+        active.forEach((peer, connection) -> {
+            PathState state = connection.state();
+            boolean switched = state.phase() == PathPhase.RELAYED && connection.millisInPhase() < SWITCH_MILLIS;
+            if (switched || (state.isSuspect() && state.phase() != PathPhase.UNREACHABLE)) {
+                unsettled.add(peer);
+            }
+        });
+        return unsettled;
     }
 
-    /** Returns the peers whose direct path this node has just abandoned. They must be notified. */
-    public Set<NodeId> abandoned() {
-        return abandoned;
+    /** Returns the delay before the next selection, if a path needs one before the next periodic pass. */
+    public Optional<Duration> nextDelay() {
+        return unsettled().isEmpty() ? Optional.empty() : Optional.of(POLL_INTERVAL);
     }
 
-    /**
-     * Records that a peer has stopped using the direct path to this node. This node follows at the next path selection.
-     */
-    public void onPeerLeft(NodeId peer) {
-        PeerPathState state = states.get(peer);
-        if (state != null && state.direct) {
-            state.abandonedByPeer = true;
-            unstable.add(peer);
+    /** Returns whether a peer's connection is being set up or works. */
+    public boolean isResponsive(NodeId peer) {
+        Snapshot connection = active.get(peer);
+        return connection != null && connection.state().phase() != PathPhase.UNREACHABLE;
+    }
+
+    public PathReport report(Instant now) {
+        List<PathReport.Connection> entries = new ArrayList<>();
+        active.forEach((peer, connection) -> {
+            PathState state = connection.state();
+            NetworkPath path = state.isConnected() ? state.path() : null;
+            entries.add(new PathReport.Connection(
+                    peer,
+                    state.phase(),
+                    path instanceof NetworkPath.Relayed relayed ? relayed.relay() : null,
+                    path instanceof NetworkPath.Direct direct ? direct.endpoint() : null));
+        });
+        Set<NodeId> listed = staticPeers;
+        return new PathReport(
+                connections == null
+                        ? List.of()
+                        : connections.sharedPorts().values().stream().sorted().toList(),
+                listed == null ? null : List.copyOf(new TreeSet<>(listed)),
+                connections == null ? List.of() : connections.relayStatus(),
+                entries,
+                sessions.usable(now));
+    }
+
+    /** Returns the changes that let WireGuard reach as many peers as possible once the agent has stopped. */
+    public List<WireGuardChange> handOver(Netmap netmap) {
+        Map<NodeId, Endpoint> endpoints = connections == null ? Map.of() : connections.unassistedEndpoints();
+        List<WireGuardChange> changes = new ArrayList<>();
+        for (Member peer : netmap.agents()) {
+            Endpoint endpoint = endpoints.get(peer.id());
+            if (endpoint != null
+                    && selected.get(peer.id()) instanceof PeerPath.OnDemand path
+                    && path.main().address().isLoopback()) {
+                changes.add(new WireGuardChange.SetEndpoint(
+                        ObservedWireGuardState.MAIN, peer.keys().main(), endpoint));
+            }
         }
+        return changes;
     }
 
-    /** Returns the maximum delay before the paths must be evaluated again. */
-    public Duration nextDelay() {
-        return nextDelay;
-    }
-
-    /**
-     * Returns the time left until this node should switch between a relay and a direct connection. Both peers must
-     * switch together: WireGuard accepts a node's packets on only one path, so packets are lost in between.
-     */
-    public Duration untilSwitch(Instant now) {
-        Duration remaining = switchAt == null ? Duration.ZERO : Duration.between(now, switchAt);
-        if (remaining.compareTo(Duration.ZERO) > 0 && remaining.compareTo(SWITCH_GRACE) <= 0) {
-            return remaining;
-        }
-        return abandoned.isEmpty() ? Duration.ZERO : SIGNAL_FLUSH_DELAY;
+    @Override
+    public void close() {
+        hubMonitor.close();
     }
 }

@@ -1,4 +1,4 @@
-/** Selects the path to each peer: direct, or through a relay that both ends can reach. */
+/** Connects to peers on demand, and selects the path to each: direct, or through a relay. */
 @NullMarked
 package io.wgfabric.agent.paths;
 

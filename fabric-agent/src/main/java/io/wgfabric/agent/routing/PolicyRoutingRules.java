@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  *   <li>WireGuard's own packets bypass the table, so nothing is encrypted twice, whatever the approved routes and peer
  *       endpoints. So do packets to non-routable and cloud metadata addresses that a subnet route includes.
  *   <li>Packets from this node's overlay address use the table.
- *   <li>Packets to a manager's underlay address, and a manager's responses, bypass it.
+ *   <li>Packets to a manager's underlay address, a manager's responses, and the agent's UDP packets bypass it.
  *   <li>The host's own more specific routes take precedence. Packets from other nodes to this node's subnets use the
  *       main table, even if another VPN captures the host's traffic.
  *   <li>All other packets use the table. Each prefix has a fallback unreachable route there, so nothing leaves
@@ -217,7 +217,7 @@ public final class PolicyRoutingRules {
             RoutingState state = show(config, v4);
             // Claim the port rules, which an earlier agent process may have added, so that they can be removed later.
             Set<Rule> bypassRules = new HashSet<>();
-            addWireGuardBypass(config, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, bypassRules);
+            addUdpBypass(config.wireGuardPorts(), PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, bypassRules);
             bypassRules.forEach(rule -> ownChanges.add(changeKey(rule.command("add"))));
             List<String> changes = diff(config, v4, state, ownChanges, interfaces);
             if (!changes.isEmpty()) {
@@ -295,7 +295,9 @@ public final class PolicyRoutingRules {
 
     private static boolean mayBeOwnRule(Rule rule, Set<Integer> ports) {
         Matcher matcher = WIREGUARD_BYPASS_RULE.matcher(rule.text());
-        return !matcher.find() || ports.contains(Integer.parseInt(matcher.group(1)));
+        return rule.priority() != PREF_WIREGUARD_BYPASS
+                || !matcher.find()
+                || ports.contains(Integer.parseInt(matcher.group(1)));
     }
 
     /** Returns whether the change affects a rule that all clusters on this host share. */
@@ -333,7 +335,7 @@ public final class PolicyRoutingRules {
             if (!config.remoteSubnets(v4).isEmpty()) {
                 rules.add(new Rule(PREF_WIREGUARD_BYPASS, ENABLE_PORT_MATCHING));
             }
-            addWireGuardBypass(config, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, rules);
+            addUdpBypass(config.wireGuardPorts(), PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, rules);
             Stream.concat(AddressRanges.NON_ROUTABLE.stream(), AddressRanges.METADATA.stream())
                     .filter(range -> config.remoteSubnets(v4).stream().anyMatch(range::overlaps))
                     .forEach(range -> rules.add(bypass(range, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END)));
@@ -348,6 +350,7 @@ public final class PolicyRoutingRules {
                     rules.add(new Rule(PREF_MANAGER_BYPASS, "from all to " + manager.address() + " iif lo" + bypass));
                 }
             }
+            addUdpBypass(config.agentPorts(), PREF_MANAGER_BYPASS, PREF_OVERLAY_END, rules);
             for (int port : config.apiPorts()) {
                 rules.add(new Rule(PREF_MANAGER_BYPASS, "from all iif lo ipproto 6 sport " + port + bypass));
             }
@@ -363,7 +366,8 @@ public final class PolicyRoutingRules {
         if (config.useExitNode()) {
             rules.add(new Rule(PREF_EXIT_END, "from all nop"));
             rules.add(new Rule(PREF_EXIT_BYPASS, ENABLE_PORT_MATCHING));
-            addWireGuardBypass(config, PREF_EXIT_BYPASS, PREF_EXIT_END, rules);
+            addUdpBypass(config.wireGuardPorts(), PREF_EXIT_BYPASS, PREF_EXIT_END, rules);
+            addUdpBypass(config.agentPorts(), PREF_EXIT_BYPASS, PREF_EXIT_END, rules);
             AddressRanges.METADATA.stream()
                     .filter(range -> range.isV4() == v4)
                     .forEach(range -> rules.add(bypass(range, PREF_EXIT_BYPASS, PREF_EXIT_END)));
@@ -390,8 +394,8 @@ public final class PolicyRoutingRules {
         return new Rule(priority, "from all to " + show(destination) + " goto " + target);
     }
 
-    private static void addWireGuardBypass(RouteConfig config, int priority, int target, Set<Rule> rules) {
-        for (int port : config.wireGuardPorts()) {
+    private static void addUdpBypass(Set<Integer> sourcePorts, int priority, int target, Set<Rule> rules) {
+        for (int port : sourcePorts) {
             rules.add(new Rule(priority, "from all iif lo ipproto 17 sport " + port + " goto " + target));
         }
     }

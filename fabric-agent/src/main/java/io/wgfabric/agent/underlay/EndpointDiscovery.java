@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,7 @@ public final class EndpointDiscovery {
     private static final int MAX_OBSERVATIONS = 2;
 
     private final Map<String, Endpoint> observations = new TreeMap<>();
+    private List<Endpoint> relayObservations = List.of();
     private @Nullable NodeEndpoints candidate;
     private int cursor;
 
@@ -33,13 +35,21 @@ public final class EndpointDiscovery {
         observations.put(manager, endpoint);
     }
 
+    /** Sets this node's endpoint as each relay sees it. These are always current, so they replace all others. */
+    public void setRelayObservations(List<Endpoint> endpoints) {
+        relayObservations = List.copyOf(endpoints);
+        if (!endpoints.isEmpty()) {
+            observations.clear();
+        }
+    }
+
     /** Forgets the endpoints reported by any manager that is not in the given list. */
     public void retain(List<String> managers) {
         observations.keySet().retainAll(managers);
     }
 
     public boolean hasObservations() {
-        return !observations.isEmpty();
+        return !observations.isEmpty() || !relayObservations.isEmpty();
     }
 
     /** Returns the next manager to ask for this node's public endpoint. Empty if no more answers are needed. */
@@ -82,16 +92,22 @@ public final class EndpointDiscovery {
 
     private NodeEndpoints.@Nullable ReflexiveCandidate reflexive(
             List<Address> localAddresses, NodeEndpoints.@Nullable ReflexiveCandidate published) {
-        if (observations.isEmpty()) {
+        if (!hasObservations()) {
             return published;
         }
-        List<Endpoint> external = observations.values().stream()
+        List<Endpoint> external = Stream.concat(relayObservations.stream(), observations.values().stream())
                 .filter(observed -> !localAddresses.contains(observed.address()))
                 .toList();
         if (external.isEmpty()) {
             return null;
         }
         boolean independent = external.stream().distinct().count() == 1;
+        if (published != null
+                && external.contains(published.endpoint())
+                && (independent == published.independent() || external.size() == 1)) {
+            // A manager that comes or goes must not change the netmap of all nodes.
+            return published;
+        }
         return new NodeEndpoints.ReflexiveCandidate(external.get(0), independent);
     }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that the address of this host or of a manager has changed. Peers learn a new address only from a packet sent
- * from it, so this node then sends announcements to all peers with a session. They are repeated for a short period,
+ * from it, so a manager then sends announcements to all of them. They are repeated for a short period,
  * because a new address often appears before its route. Performs no I/O; not thread-safe.
  */
 public final class RoamingDetector {

@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The desired WireGuard configuration for one remote node.
  *
- * <p>Exactly one node of a pair is the initiator, and only it configures endpoints and a keepalive. The responder
+ * <p>In a static pair, exactly one node is the initiator, and only it configures endpoints and a keepalive. The responder
  * learns the endpoint from the handshake, so it cannot initiate one. Simultaneous initiations overwrite each other and
- * stall traffic for 5 s or more.
+ * stall traffic for 5 s or more. In an on-demand pair, the agents arbitrate handshakes and set all endpoints, and the
+ * initiator only starts those of a key rotation.
  *
  * @param allowedIps its overlay addresses, a /32 and a /128, the same on both interfaces
  * @param slot the index of the interface that should carry the node's traffic: 0 for main, 1 for spare
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param mainPsk the pair's PSK on the main interface, or {@link PresharedKey#NONE}; null if not yet known, in which
  *     case the peer is not configured there, except that an existing entry with a PSK is kept
  * @param sparePsk the pair's PSK on the spare interface, with the same conventions
+ * @param onDemand whether the endpoints replace even those that WireGuard has learned
  */
 public record DesiredPeer(
         String nodeId,
@@ -34,7 +36,8 @@ public record DesiredPeer(
         @Nullable Endpoint spareEndpoint,
         int keepaliveSeconds,
         @Nullable PresharedKey mainPsk,
-        @Nullable PresharedKey sparePsk) {
+        @Nullable PresharedKey sparePsk,
+        boolean onDemand) {
 
     public DesiredPeer {
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
@@ -52,7 +55,7 @@ public record DesiredPeer(
         }
     }
 
-    /** Creates a peer without PSKs. */
+    /** Creates a static peer without PSKs. */
     public DesiredPeer(
             String nodeId,
             Set<Prefix> allowedIps,
@@ -74,30 +77,24 @@ public record DesiredPeer(
                 spareEndpoint,
                 keepaliveSeconds,
                 PresharedKey.NONE,
-                PresharedKey.NONE);
-    }
-
-    DesiredPeer withKeepalive(int seconds) {
-        return with(allowedIps, seconds);
+                PresharedKey.NONE,
+                false);
     }
 
     DesiredPeer withoutIpv6() {
-        return with(allowedIps.stream().filter(Prefix::isV4).collect(Collectors.toSet()), keepaliveSeconds);
-    }
-
-    private DesiredPeer with(Set<Prefix> prefixes, int seconds) {
         return new DesiredPeer(
                 nodeId,
-                prefixes,
+                allowedIps.stream().filter(Prefix::isV4).collect(Collectors.toSet()),
                 mainKey,
                 spareKey,
                 slot,
                 initiator,
                 mainEndpoint,
                 spareEndpoint,
-                seconds,
+                keepaliveSeconds,
                 mainPsk,
-                sparePsk);
+                sparePsk,
+                onDemand);
     }
 
     @Nullable PresharedKey psk(int slotIndex) {

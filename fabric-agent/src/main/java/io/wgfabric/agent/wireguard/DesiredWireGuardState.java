@@ -83,10 +83,6 @@ public record DesiredWireGuardState(
                 peers.stream().map(DesiredPeer::withoutIpv6).toList());
     }
 
-    DesiredWireGuardState withPeers(List<DesiredPeer> newPeers) {
-        return new DesiredWireGuardState(addresses, pools, mtu, main, spare, newPeers);
-    }
-
     @Nullable InterfaceKeyAndPort slot(int slot) {
         return slot == ObservedWireGuardState.MAIN ? main : spare;
     }

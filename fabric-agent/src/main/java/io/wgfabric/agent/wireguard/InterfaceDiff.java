@@ -32,6 +32,7 @@ final class InterfaceDiff {
     private final boolean rekeys;
     private final boolean stillInUse;
     private final Map<PublicKey, PeerConfig> desiredPeers = new TreeMap<>();
+    private final Set<PublicKey> onDemandPeers = new HashSet<>();
     private final Set<PublicKey> unknownPeers = new HashSet<>();
 
     InterfaceDiff(
@@ -53,6 +54,9 @@ final class InterfaceDiff {
             PresharedKey psk = peerKey == null ? null : selectPsk(peer, peerKey, assignment);
             if (peerKey != null && psk != null) {
                 desiredPeers.put(peerKey, peerConfig(peer, peerKey, psk, assignment));
+                if (peer.onDemand()) {
+                    onDemandPeers.add(peerKey);
+                }
             }
         }
     }
@@ -76,7 +80,7 @@ final class InterfaceDiff {
     private PeerConfig peerConfig(
             DesiredPeer peer, PublicKey peerKey, PresharedKey psk, PeerMigrationPlanner assignment) {
         if (!peer.initiator()) {
-            return new PeerConfig(peerKey, peer.allowedIps(), null, 0, psk);
+            return new PeerConfig(peerKey, peer.allowedIps(), peer.onDemand() ? peer.endpoint(slot) : null, 0, psk);
         }
         int keepalive = 0;
         if (peer.slot() == slot) {
@@ -164,9 +168,11 @@ final class InterfaceDiff {
         if (!config.presharedKey().equals(peer.presharedKey())) {
             changes.add(new WireGuardChange.SetPresharedKey(slot, config.key(), config.presharedKey()));
         }
-        // Keep the endpoint of a live session, because WireGuard tracks the peer as it roams.
+        // A static peer keeps the endpoint of a live session, because only WireGuard tracks it as it roams.
+        boolean hasProxy = peer.endpoint() != null && peer.remoteEndpoint() == null;
+        boolean keepsEndpoint = !onDemandPeers.contains(config.key()) && peer.isLive(now) && !hasProxy;
         Endpoint endpoint = config.endpoint();
-        if (endpoint != null && !endpoint.equals(peer.endpoint()) && !peer.isLive(now)) {
+        if (endpoint != null && !endpoint.equals(peer.endpoint()) && !keepsEndpoint) {
             changes.add(new WireGuardChange.SetEndpoint(slot, config.key(), endpoint));
         }
         if (config.keepaliveSeconds() != peer.keepaliveSeconds()) {

@@ -43,6 +43,11 @@ public record ObservedPeerState(
         this(allowedIps, endpoint, keepaliveSeconds, lastHandshake, receivedBytes, sentBytes, PresharedKey.NONE);
     }
 
+    /** Returns the endpoint, or null if there is none or it is the agent's proxy on the loopback interface. */
+    public @Nullable Endpoint remoteEndpoint() {
+        return endpoint == null || endpoint.address().isLoopback() ? null : endpoint;
+    }
+
     /** Returns whether the session from the latest handshake can still carry packets. */
     public boolean isLive(Instant now) {
         return lastHandshake != null && !lastHandshake.plus(SESSION_LIFETIME).isBefore(now);

@@ -1,10 +1,12 @@
 package io.wgfabric.agent.wireguard;
 
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.net.PublicKey;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Optional;
 import org.bouncycastle.math.ec.rfc7748.X25519;
 
 /**
@@ -52,6 +54,20 @@ public final class PrivateKey {
 
     public PublicKey publicKey() {
         return publicKey;
+    }
+
+    /** Returns the X25519 shared secret with a peer, or empty if its key has a low order (RFC 7748 section 6.1). */
+    public Optional<Bytes> agreeWith(PublicKey peer) {
+        byte[] scalar = secretBytes();
+        byte[] secret = new byte[BYTES];
+        try {
+            return X25519.calculateAgreement(scalar, 0, peer.bytes(), 0, secret, 0)
+                    ? Optional.of(Bytes.of(secret))
+                    : Optional.empty();
+        } finally {
+            Arrays.fill(scalar, (byte) 0);
+            Arrays.fill(secret, (byte) 0);
+        }
     }
 
     /** Returns a copy of the key bytes, which the caller must zero. Throws if the key was wiped. */

@@ -17,6 +17,7 @@ import java.util.TreeSet;
  * @param remoteSubnets the subnets behind other nodes, excluding /0
  * @param localSubnets the subnets that this node routes for other nodes, excluding /0
  * @param attachedSubnets the subnets attached to this host's non-tunnel interfaces
+ * @param agentPorts the UDP ports from which the agent sends on WireGuard's behalf
  * @param apiPorts the TCP ports on which this host serves as a manager
  * @param managers the managers' underlay endpoints
  * @param useExitNode whether traffic without a more specific route must use an exit node or be dropped
@@ -29,6 +30,7 @@ public record RouteConfig(
         List<Prefix> localSubnets,
         Set<Prefix> attachedSubnets,
         Set<Integer> wireGuardPorts,
+        Set<Integer> agentPorts,
         Set<Integer> apiPorts,
         Set<Endpoint> managers,
         boolean useExitNode,
@@ -50,6 +52,7 @@ public record RouteConfig(
     }
 
     public RouteConfig {
+        agentPorts = sorted(agentPorts);
         addresses = List.copyOf(addresses);
         pools = List.copyOf(pools);
         remoteSubnets = List.copyOf(remoteSubnets);
@@ -77,6 +80,7 @@ public record RouteConfig(
                 List.of(),
                 attachedSubnets,
                 wireGuardPorts,
+                Set.of(),
                 apiPorts,
                 managers,
                 useExitNode,

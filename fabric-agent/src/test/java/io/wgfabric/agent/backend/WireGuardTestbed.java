@@ -349,7 +349,8 @@ public final class WireGuardTestbed implements AutoCloseable {
                     remoteSpare == null ? null : new Endpoint(other.underlay, remoteSpare.listenPort()),
                     25,
                     psk,
-                    psk);
+                    psk,
+                    false);
         }
 
         /** Returns the processes in this namespace whose command line contains the given text. */

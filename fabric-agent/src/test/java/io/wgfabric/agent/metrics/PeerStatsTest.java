@@ -9,6 +9,7 @@ import static io.wgfabric.agent.TestFixtures.upInterface;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.wgfabric.agent.paths.PathReport;
 import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
@@ -95,7 +96,7 @@ class PeerStatsTest {
         Map<NodeId, PeerPath> paths = Map.of(
                 NodeId.of(1), direct,
                 NodeId.of(2), direct,
-                NodeId.of(3), new PeerPath.Relayed(NodeId.of(1), null),
+                NodeId.of(3), new PeerPath.ViaHub(NodeId.of(1), null),
                 NodeId.of(4), direct);
 
         assertEquals(
@@ -104,7 +105,7 @@ class PeerStatsTest {
                         TunnelStatus.direct(NodeId.of(2), 9L),
                         TunnelStatus.relayed(NodeId.of(3), NodeId.of(1)),
                         TunnelStatus.direct(NodeId.of(4), null)),
-                PeerStats.of(netmap, paths, actual, NOW).reports(),
+                PeerStats.of(netmap, paths, PathReport.INITIAL, actual, NOW).reports(),
                 "must report every peer but not the local node");
     }
 }

@@ -164,6 +164,7 @@ class PolicyRoutingRulesTest {
                 Set.of(),
                 Set.of(51820, 51821),
                 Set.of(),
+                Set.of(),
                 Set.of(Endpoint.parse("192.0.2.11:7443"), Endpoint.parse("[2001:db8::11]:7443")),
                 exit,
                 RouteConfig.ExitDns.NONE);

@@ -325,7 +325,8 @@ class ReconcilerPropertyTest {
                             randomEndpoint(number),
                             random.nextInt(2) * 25,
                             randomPsk(),
-                            randomPsk()));
+                            randomPsk(),
+                            false));
         }
 
         /** Returns a random PSK setting. It is one of two keys, "no PSK", or null for "not yet known". */
@@ -354,7 +355,8 @@ class ReconcilerPropertyTest {
                         null,
                         peer.keepaliveSeconds(),
                         peer.mainPsk(),
-                        PresharedKey.NONE));
+                        PresharedKey.NONE,
+                        false));
             } else {
                 spare = KEYS.get(3 + random.nextInt(3));
             }

@@ -265,7 +265,7 @@ class ReconcilerTest {
 
     private static DesiredPeer withPsks(int slot, @Nullable PresharedKey main, @Nullable PresharedKey spare) {
         return new DesiredPeer(
-                "b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, true, ENDPOINT_A, ENDPOINT_B, 25, main, spare);
+                "b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, true, ENDPOINT_A, ENDPOINT_B, 25, main, spare, false);
     }
 
     @Test

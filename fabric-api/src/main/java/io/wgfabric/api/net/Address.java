@@ -70,6 +70,11 @@ public final class Address implements Comparable<Address> {
         return bytes.length == 4;
     }
 
+    /** Returns whether this address is in 127.0.0.0/8 or is ::1. */
+    public boolean isLoopback() {
+        return toInetAddress().isLoopbackAddress();
+    }
+
     /** Returns the address length in bits: 32 or 128. */
     public int bits() {
         return bytes.length * 8;

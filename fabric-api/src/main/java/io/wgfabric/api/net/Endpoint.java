@@ -1,5 +1,7 @@
 package io.wgfabric.api.net;
 
+import java.net.InetSocketAddress;
+
 /** The IP address and UDP or TCP port (1 to 65535) of a socket outside the overlay network. Immutable. */
 public record Endpoint(Address address, int port) implements Comparable<Endpoint> {
     private static final String INVALID_FORMAT = "invalid endpoint: expected ADDRESS:PORT, or [ADDRESS]:PORT for IPv6";
@@ -31,6 +33,15 @@ public record Endpoint(Address address, int port) implements Comparable<Endpoint
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException(INVALID_FORMAT, e);
         }
+    }
+
+    /** Returns the endpoint of a resolved socket address. */
+    public static Endpoint of(InetSocketAddress address) {
+        return new Endpoint(Address.of(address.getAddress()), address.getPort());
+    }
+
+    public InetSocketAddress toSocketAddress() {
+        return new InetSocketAddress(address.toInetAddress(), port);
     }
 
     @Override

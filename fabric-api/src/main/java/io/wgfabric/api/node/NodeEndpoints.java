@@ -26,7 +26,7 @@ public record NodeEndpoints(
     /**
      * A server-reflexive candidate (RFC 8445 section 5.1.1): the external address and port to which a NAT maps a node.
      *
-     * @param endpoint the endpoint that a manager's WireGuard interface observes
+     * @param endpoint the endpoint that a manager observes
      * @param independent whether the NAT appears to use endpoint-independent mapping (RFC 4787 section 4.1); if not,
      *     the endpoint that one destination observes is of no use to another
      */
@@ -60,6 +60,11 @@ public record NodeEndpoints(
     /** Returns the minimum feature level (cluster protocol version) needed to store these endpoints. */
     public int requiredFeatureLevel() {
         return reflexive == null ? 1 : 2;
+    }
+
+    /** Returns whether the node is presumed unable to accept inbound handshakes. */
+    public boolean isBehindNat() {
+        return reflexive != null || addresses.isEmpty();
     }
 
     public int port(InterfaceSlot slot) {

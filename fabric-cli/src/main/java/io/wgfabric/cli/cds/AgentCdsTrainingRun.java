@@ -8,12 +8,16 @@ import io.wgfabric.agent.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.firewall.HostInterfaces;
 import io.wgfabric.agent.firewall.PacketFilterConfigFactory;
 import io.wgfabric.agent.firewall.PacketFilterRenderer;
+import io.wgfabric.agent.nat.StunMessage;
 import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.udp.UdpEventLoop;
+import io.wgfabric.agent.udp.UdpSocket;
 import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.agent.wireguard.WireGuardChange;
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
@@ -21,6 +25,8 @@ import io.wgfabric.cli.FabricMain;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -46,6 +52,7 @@ final class AgentCdsTrainingRun {
             "io/wgfabric/agent/backend",
             "io/wgfabric/agent/firewall",
             "io/wgfabric/agent/paths",
+            "io/wgfabric/agent/relay",
             "io/wgfabric/agent/routing",
             "io/wgfabric/agent/system",
             "io/wgfabric/agent/wireguard");
@@ -112,6 +119,7 @@ final class AgentCdsTrainingRun {
             Files.delete(((UnixDomainSocketAddress) server.getLocalAddress()).getPath());
         }
         DatagramChannel.open().close();
+        exerciseUdp();
         try {
             // Every command is replaced by 'true', so nothing changes and no routing rule is found afterwards.
             Address address = Address.parse("192.0.2.1");
@@ -125,10 +133,36 @@ final class AgentCdsTrainingRun {
                             Set.of(1),
                             Set.of(),
                             Set.of(),
+                            Set.of(),
                             false,
                             RouteConfig.ExitDns.NONE));
         } catch (NetworkConfigException e) {
             // Expected. The classes loaded so far are archived.
+        }
+    }
+
+    /** Loads the classes for the agent's UDP sockets, by sending a batch of checks over the loopback interface. */
+    private static void exerciseUdp() throws InterruptedException {
+        CountDownLatch received = new CountDownLatch(2);
+        Bytes key = StunMessage.newTransaction();
+        try (UdpEventLoop loop = new UdpEventLoop("fabric-training")) {
+            var unused = loop.call(() -> {
+                InetAddress loopback = InetAddress.getLoopbackAddress();
+                UdpSocket socket = UdpSocket.bind(
+                        loop,
+                        new InetSocketAddress(loopback, 0),
+                        (self, datagram, sender) -> StunMessage.parse(datagram)
+                                .filter(message -> message.isSignedWith(key))
+                                .ifPresent(message -> received.countDown()));
+                byte[] check = StunMessage.builder(StunMessage.REQUEST, key).sign(key);
+                loop.newTimer(() -> {
+                            socket.send(new InetSocketAddress(loopback, socket.port()), check);
+                            socket.send(new InetSocketAddress(loopback, socket.port()), check);
+                        })
+                        .schedule(1);
+                return socket;
+            });
+            var unusedResult = received.await(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
     }
 

@@ -5,8 +5,7 @@ import io.wgfabric.api.net.Prefix;
 import java.util.List;
 
 /**
- * The traffic that agents need between each other, which the access policy therefore always allows: pings, DNS and path
- * signals. Immutable.
+ * The traffic that agents need between each other, which the access policy therefore always allows: pings and DNS. Immutable.
  *
  * @param tenantPeers the addresses of the peers that belong to a tenant
  * @param infrastructure the addresses of the hubs and managers; only these may use the services of a tenant's peer
@@ -18,14 +17,9 @@ public record ClusterServices(List<Prefix> tenantPeers, List<Prefix> infrastruct
     /** The UDP port of the agent's DNS server. */
     public static final int DNS_PORT = 51_818;
 
-    /** The UDP port on which agents notify each other of path changes. */
-    public static final int PATH_SIGNAL_PORT = 51_819;
-
     /** The TCP and UDP ports of the services. ICMP echo is allowed in addition. */
-    public static final List<PortRange> PORTS = List.of(
-            PortRange.parse("tcp/" + ECHO_PORT),
-            PortRange.parse("udp/" + DNS_PORT),
-            PortRange.parse("udp/" + PATH_SIGNAL_PORT));
+    public static final List<PortRange> PORTS =
+            List.of(PortRange.parse("tcp/" + ECHO_PORT), PortRange.parse("udp/" + DNS_PORT));
 
     public ClusterServices {
         tenantPeers = List.copyOf(tenantPeers);

@@ -212,6 +212,11 @@ public record Netmap(
         return topology == Topology.HUB;
     }
 
+    /** Returns whether a member has tunnels only to the hubs. */
+    public boolean isSpoke(Member member) {
+        return isHubAndSpoke() && !member.isHub();
+    }
+
     public DnsSettings dnsOrDefault() {
         return dns == null ? DnsSettings.DEFAULT : dns;
     }
@@ -317,11 +322,11 @@ public record Netmap(
         }
 
         /**
-         * Returns whether this member is a peer with no forwarding role and no key rotation in progress. Other nodes
-         * need only a WireGuard peer entry for it: no routes, rules, spare interface or changes to other peers.
+         * Returns whether this member is a peer with no forwarding role. Other nodes need only a WireGuard peer entry
+         * for it: no routes, rules or changes to other peers.
          */
         public boolean isPlainPeer() {
-            return role == NodeRole.PEER && !isHub() && routes == null && rotation == null;
+            return role == NodeRole.PEER && !isHub() && routes == null;
         }
 
         /**
@@ -381,6 +386,23 @@ public record Netmap(
          */
         public boolean usesSpare() {
             return rotation != null && rotation.usesSpare();
+        }
+
+        /** Returns whether this member's key rotation waits for its peers to move to another interface. */
+        public boolean isMoving() {
+            return rotation != null
+                    && (rotation.phase() == KeyRotation.Phase.MOVE_OUT
+                            || rotation.phase() == KeyRotation.Phase.MOVE_BACK);
+        }
+
+        /**
+         * Returns whether this member is setting up its spare interface. It does so before its peers learn the key, so
+         * that their first handshake succeeds.
+         */
+        public boolean preparesSpare() {
+            return rotation != null
+                    && (rotation.phase() == KeyRotation.Phase.REKEY_SPARE
+                            || rotation.phase() == KeyRotation.Phase.READY);
         }
     }
 

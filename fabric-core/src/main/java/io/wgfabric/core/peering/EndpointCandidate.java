@@ -9,7 +9,9 @@ import io.wgfabric.core.netmap.Netmap.Member;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,8 +36,7 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
 
     /** Returns whether a node is presumed unable to accept inbound handshakes. */
     static boolean isBehindNat(Member member) {
-        return member.endpoints().reflexive() != null
-                || member.endpoints().addresses().isEmpty();
+        return member.endpoints().isBehindNat();
     }
 
     /** Returns whether both nodes are behind the same NAT. If so, they are probably on the same LAN. */
@@ -86,6 +87,31 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
     /** Returns the candidate endpoints for reaching another node, without the overlay addresses of the netmap. */
     public static List<EndpointCandidate> of(Netmap netmap, Member self, Member other) {
         return of(self, other, address -> isOverlayAddress(netmap, address));
+    }
+
+    /**
+     * Returns all endpoints at which connectivity checks might reach another node. Checks are authenticated, so this
+     * includes private addresses behind another NAT, which may be routable after all.
+     */
+    public static List<Endpoint> toCheck(Netmap netmap, Member self, Member other, InterfaceSlot slot) {
+        NodeEndpoints endpoints = other.endpoints();
+        Stream<Endpoint> hosts = endpoints.addresses().stream()
+                .filter(address -> supportsFamily(self, address))
+                .map(address -> new Endpoint(address, endpoints.port(slot)));
+        // The NAT port of the spare interface is unknown, but most NATs preserve ports.
+        Stream<Endpoint> reflexive = Stream.ofNullable(endpoints.reflexive())
+                .map(NodeEndpoints.ReflexiveCandidate::endpoint)
+                .map(main -> slot == InterfaceSlot.MAIN ? main : new Endpoint(main.address(), endpoints.sparePort()));
+        return Stream.concat(hosts, reflexive)
+                .filter(endpoint -> isRemoteUnicast(endpoint.address(), address -> isOverlayAddress(netmap, address)))
+                .toList();
+    }
+
+    /** Returns the endpoint at which another node should accept a handshake without hole punching, if it has one. */
+    public static Optional<Endpoint> unassisted(Netmap netmap, Member self, Member other, InterfaceSlot slot) {
+        return isBehindNat(other) && !shareNat(self, other)
+                ? Optional.empty()
+                : of(netmap, self, other).stream().findFirst().map(candidate -> candidate.on(slot));
     }
 
     /** Returns whether an address is a node's overlay address. With hubs, any address in a pool counts. */

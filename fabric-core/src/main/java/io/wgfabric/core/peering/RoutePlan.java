@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The destinations that a node sends to each WireGuard peer, given the path to every other node.
  *
- * @param hub the hub that relays this node's traffic; null unless it is a spoke with a hub
+ * @param hub the hub that forwards this node's traffic; null unless it is a spoke with a hub
  * @param attached the subnets directly attached to other interfaces, which are never routed through a peer
  * @param exit the selected exit node, or null
  */
@@ -45,7 +45,7 @@ public record RoutePlan(
             if (path == null) {
                 continue;
             }
-            NodeId nextHop = path instanceof PeerPath.Relayed relayed ? relayed.via() : member.id();
+            NodeId nextHop = path instanceof PeerPath.ViaHub viaHub ? viaHub.hub() : member.id();
             Set<Prefix> prefixes = allowedIps.computeIfAbsent(nextHop, id -> new TreeSet<>());
             prefixes.addAll(routesVia(member, path));
             if (hub == null || member.isHub()) {
@@ -57,7 +57,7 @@ public record RoutePlan(
             PeerPath path = gateway == null ? null : paths.get(gateway);
             if (path != null) {
                 Set<Prefix> prefixes = allowedIps.computeIfAbsent(
-                        path instanceof PeerPath.Relayed relayed ? relayed.via() : gateway, id -> new TreeSet<>());
+                        path instanceof PeerPath.ViaHub viaHub ? viaHub.hub() : gateway, id -> new TreeSet<>());
                 device.addresses().forEach(address -> prefixes.add(address.toPrefix()));
                 prefixes.addAll(withoutAttached(device.subnetRoutes()));
             }
@@ -83,10 +83,10 @@ public record RoutePlan(
 
     /**
      * Returns the subnet routes that are reached through a node. Only the selected exit node gets the default route,
-     * and only on a direct path, because a relay has its own.
+     * and not through a hub, which has its own.
      */
     private List<Prefix> routesVia(Member member, PeerPath path) {
-        boolean useAsExit = member.id().equals(exit) && path instanceof PeerPath.Direct;
+        boolean useAsExit = member.id().equals(exit) && !(path instanceof PeerPath.ViaHub);
         return member.subnetRoutes().stream()
                 .filter(route -> route.length() == 0 ? useAsExit : !isAttached(route))
                 .toList();

@@ -23,22 +23,10 @@ import org.jspecify.annotations.Nullable;
 public record StaticPeer(
         Member member, List<Prefix> allowedIps, @Nullable Endpoint endpoint, int keepaliveSeconds) {
 
-    /** Returns the WireGuard peers of a node, sorted by ID. Nodes that it reaches through a relay are not among them. */
+    /** Returns the WireGuard peers of a node, sorted by ID. Nodes that it reaches through a hub are not among them. */
     public static List<StaticPeer> allOf(Netmap netmap, Member self) {
-        RelaySelector relays = new RelaySelector(netmap);
-        boolean isSpoke = netmap.isHubAndSpoke() && !self.isHub();
-        NodeId hub = isSpoke ? relays.hubFor(self.id(), relay -> true).orElse(null) : null;
-        Map<NodeId, PeerPath> paths = new HashMap<>();
-        for (Member peer : netmap.agents()) {
-            if (peer.id().equals(self.id())) {
-                continue;
-            }
-            if (!isSpoke || peer.isHub()) {
-                paths.put(peer.id(), path(netmap, self, peer, relays));
-            } else if (hub != null) {
-                paths.put(peer.id(), new PeerPath.Relayed(hub, null));
-            }
-        }
+        NodeId hub = hubOf(netmap, self).orElse(null);
+        Map<NodeId, PeerPath> paths = paths(netmap, self);
         Map<NodeId, Set<Prefix>> allowedIps =
                 new RoutePlan(netmap, self, paths, hub, List.of(), null).allowedIpsByPeer();
         List<StaticPeer> peers = new ArrayList<>();
@@ -55,16 +43,39 @@ public record StaticPeer(
         return peers;
     }
 
+    /** Returns the hub of a spoke, assuming that all hubs work. Empty for other nodes. */
+    public static Optional<NodeId> hubOf(Netmap netmap, Member self) {
+        return netmap.isSpoke(self) ? new HubSelector(netmap).hubFor(self.id(), hub -> true) : Optional.empty();
+    }
+
+    /** Returns the path to each node that a node can reach, assuming that all paths work. */
+    public static Map<NodeId, PeerPath> paths(Netmap netmap, Member self) {
+        HubSelector hubs = new HubSelector(netmap);
+        NodeId hub = hubOf(netmap, self).orElse(null);
+        Map<NodeId, PeerPath> paths = new HashMap<>();
+        for (Member peer : netmap.agents()) {
+            if (peer.id().equals(self.id())) {
+                continue;
+            }
+            if (!netmap.isSpoke(self) || peer.isHub()) {
+                paths.put(peer.id(), path(netmap, self, peer, hubs));
+            } else if (hub != null) {
+                paths.put(peer.id(), new PeerPath.ViaHub(hub, null));
+            }
+        }
+        return paths;
+    }
+
     /**
      * Selects the path to one peer. Unlike an agent, both ends get an endpoint: either may restart and lose its
      * session, and nothing would prompt the other for a new handshake.
      */
-    private static PeerPath path(Netmap netmap, Member self, Member peer, RelaySelector relays) {
-        Optional<NodeId> relay = Reachability.isDirectlyReachable(self, peer)
+    private static PeerPath path(Netmap netmap, Member self, Member peer, HubSelector hubs) {
+        Optional<NodeId> via = Reachability.isDirectlyReachable(self, peer)
                 ? Optional.empty()
-                : relays.relayFor(self.id(), peer.id(), any -> true);
-        if (relay.isPresent()) {
-            return new PeerPath.Relayed(relay.get(), null);
+                : hubs.hubBetween(self.id(), peer.id(), any -> true);
+        if (via.isPresent()) {
+            return new PeerPath.ViaHub(via.get(), null);
         }
         List<EndpointCandidate> candidates = EndpointCandidate.of(netmap, self, peer);
         boolean initiator = Reachability.initiates(self, peer);

@@ -19,6 +19,7 @@ package io.wgfabric.core.state;
  *   <li>10: revised wording of rejection messages, audit details and status causes.
  *   <li>11: users are recorded with their issuer and subject; nodes report that IPv6 is disabled;
  *       tokens for a name; stricter checks of names and rights.
+ *   <li>12: nodes connect on demand, and managers relay encrypted packets.
  * </ul>
  *
  * <p>The text that the state machine produces is part of the state: it is hashed into the audit chain and stored with
@@ -29,7 +30,7 @@ public final class FeatureLevels {
     public static final int INITIAL = 1;
 
     /** The highest feature level (version of the replicated command set) that this build supports. */
-    public static final int LATEST = 11;
+    public static final int LATEST = 12;
 
     /** The feature level that introduced a shared clock. A majority of managers agree on timestamps. */
     public static final int CLUSTER_TIME = 3;
@@ -66,6 +67,9 @@ public final class FeatureLevels {
 
     /** The feature level from which all managers accept an exit node's own subnets in its heartbeats. */
     public static final int EXIT_SUBNETS = 11;
+
+    /** The feature level from which all managers run a relay, and know which nodes connect on demand. */
+    public static final int ON_DEMAND = 12;
 
     private FeatureLevels() {}
 }

@@ -25,7 +25,8 @@ public enum NodeDataFileName {
     ADVERTISED_ROUTES("offered.json"),
     DNS("names.json"),
     QUARANTINE("outside.json"),
-    FILTER_ERROR("filter-error.json");
+    FILTER_ERROR("filter-error.json"),
+    PATHS("paths.json");
 
     private final String fileName;
 

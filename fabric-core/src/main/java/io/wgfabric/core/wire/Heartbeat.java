@@ -33,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * @param carrying null unless a manager requested it with {@link HeartbeatResponse.MonitoringAssignment}
  * @param exitSubnets the public subnets of an exit node's host, which are not reachable through it as part of the
  *     internet; null unless a manager requested them
+ * @param onDemand true if the node connects on demand. The manager sets it from the request's query, which older
+ *     managers ignore, whereas they would reject the field
  */
 public record Heartbeat(
         long epoch,
@@ -49,7 +51,8 @@ public record Heartbeat(
         @Nullable List<TunnelStatus> pairs,
         @Nullable String open,
         @Nullable ForwardingReport carrying,
-        @Nullable List<Prefix> exitSubnets) {
+        @Nullable List<Prefix> exitSubnets,
+        @Nullable Boolean onDemand) {
     /**
      * The HTTP header that carries the unique ID of a running agent process. Each process chooses its own ID, which
      * lets managers detect cloned hosts.
@@ -190,7 +193,28 @@ public record Heartbeat(
             @Nullable List<TunnelStatus> pairs) {
         this(
                 epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,
-                null, null, null);
+                null, null, null, null);
+    }
+
+    /** Returns a copy that says whether the node connects on demand. */
+    public Heartbeat withOnDemand(boolean enabled) {
+        return new Heartbeat(
+                epoch,
+                applied,
+                settled,
+                version,
+                backend,
+                peers,
+                traffic,
+                authority,
+                digest,
+                refused,
+                awaits,
+                pairs,
+                open,
+                carrying,
+                exitSubnets,
+                enabled ? true : null);
     }
 
     /** Returns a copy of this heartbeat without the per-tunnel status reports. */
@@ -212,7 +236,8 @@ public record Heartbeat(
                         null,
                         open,
                         carrying,
-                        exitSubnets);
+                        exitSubnets,
+                        onDemand);
     }
 
     /**
@@ -252,6 +277,7 @@ public record Heartbeat(
                 pairs,
                 open,
                 null,
-                exitSubnets);
+                exitSubnets,
+                onDemand);
     }
 }

@@ -17,13 +17,25 @@ import org.jspecify.annotations.Nullable;
  * @param reportExitSubnets true to request {@link Heartbeat#exitSubnets}, which older managers reject; otherwise null
  * @param quiet true if the manager keeps probing for the whole {@code IDLE_HEARTBEAT_INTERVAL}; null if the node did not
  *     request this, or the manager is older and expects a heartbeat after half that time
+ * @param staticPeers null unless the node connects on demand and the cluster's feature level allows that
  */
 public record HeartbeatResponse(
         @Nullable Endpoint seen,
         @Nullable MonitoringAssignment duty,
         @Nullable Boolean rest,
         @Nullable Boolean reportExitSubnets,
-        @Nullable Boolean quiet) {
+        @Nullable Boolean quiet,
+        @Nullable StaticPeers staticPeers) {
+    /**
+     * The nodes that cannot connect on demand.
+     *
+     * @param complete false if the manager has just started; a node then only adds to its previous list
+     */
+    public record StaticPeers(List<NodeId> nodes, boolean complete) {
+        public StaticPeers {
+            nodes = List.copyOf(nodes);
+        }
+    }
     /**
      * A manager's instruction to a node to monitor routes for failover. The node then sends a heartbeat with a {@link
      * Heartbeat.ForwardingReport} every second.

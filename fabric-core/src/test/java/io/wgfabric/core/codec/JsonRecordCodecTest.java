@@ -72,9 +72,15 @@ class JsonRecordCodecTest {
                 0L,
                 List.of(GoldenFileFixtures.NODE),
                 List.of(new TunnelStatus(GoldenFileFixtures.NODE, 12L, null))));
-        values.add(new HeartbeatResponse(Endpoint.parse("[2001:db8::1]:51820"), null, true, true, true));
         values.add(new HeartbeatResponse(
-                null, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null, null, null));
+                Endpoint.parse("[2001:db8::1]:51820"),
+                null,
+                true,
+                true,
+                true,
+                new HeartbeatResponse.StaticPeers(List.of(GoldenFileFixtures.NODE), true)));
+        values.add(new HeartbeatResponse(
+                null, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null, null, null, null));
         values.add(new CertificateRequest(GoldenFileFixtures.bytes(5, 5)));
         values.add(new CertificateResponse(GoldenFileFixtures.bytes(5, 6), List.of(CA)));
         values.add(new PresharedKeyRequest(List.of(pair)));

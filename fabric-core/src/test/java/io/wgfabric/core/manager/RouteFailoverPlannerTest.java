@@ -122,6 +122,7 @@ class RouteFailoverPlannerTest {
                 null,
                 null,
                 report,
+                null,
                 null);
     }
 

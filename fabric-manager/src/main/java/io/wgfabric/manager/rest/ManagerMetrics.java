@@ -15,6 +15,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.presence.OutdatedNetmapDetector;
+import io.wgfabric.manager.relay.Relay;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,7 +46,7 @@ final class ManagerMetrics implements AutoCloseable {
     private final Map<String, Counter> rejections = new ConcurrentHashMap<>();
     private final Map<String, AtomicInteger> nodeCounts = new ConcurrentHashMap<>();
 
-    ManagerMetrics(RestApiDependencies context, IntSupplier watchers) {
+    ManagerMetrics(RestApiDependencies context, IntSupplier watchers, Relay relay) {
         this.context = context;
         // These names violate the Prometheus conventions, and the standard exporters provide the same values.
         registry.config()
@@ -63,6 +64,18 @@ final class ManagerMetrics implements AutoCloseable {
                 .description("Number of join requests by outcome")
                 .tag("outcome", "rejected")
                 .register(registry);
+        gauge(
+                "fabric.relay.sessions",
+                "Number of nodes that are registered with this manager's relay",
+                c -> relay.sessionCount());
+        counter(
+                "fabric.relay.forwarded.bytes",
+                "Bytes of encrypted packets that the relay has forwarded",
+                c -> relay.forwardedBytes());
+        counter(
+                "fabric.relay.dropped.packets",
+                "Number of packets that the relay dropped because a sender exceeded its share or a receiver was too slow",
+                c -> relay.droppedPackets());
         gauge(
                 "fabric.revision",
                 "Current revision of the replicated state",

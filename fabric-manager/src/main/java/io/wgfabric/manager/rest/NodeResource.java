@@ -23,6 +23,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.manager.RouteFailoverPlanner;
 import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.presence.StaticPeerList;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
@@ -70,6 +71,7 @@ final class NodeResource {
             EnumSet.of(Token.State.VALID, Token.State.NOT_YET_VALID);
 
     private final RestApiDependencies context;
+    private final StaticPeerList staticPeerList;
     private final AsyncRestResponder support;
     private final NetmapUpdateSender broadcaster;
     private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
@@ -77,6 +79,7 @@ final class NodeResource {
     NodeResource(RestApiDependencies context, AsyncRestResponder support, NetmapUpdateSender broadcaster) {
         this.broadcaster = broadcaster;
         this.context = context;
+        staticPeerList = new StaticPeerList(context.presence());
         this.support = support;
     }
 
@@ -136,9 +139,11 @@ final class NodeResource {
         boolean quiet = exchange.booleanParam("quiet");
         boolean idleGranted = false;
         boolean reportExitSubnets = false;
+        HeartbeatResponse.StaticPeers staticPeers = null;
         if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
             NodeId node = member.node().id();
-            Heartbeat heartbeat = exchange.parseBody(Heartbeat.class);
+            boolean onDemand = exchange.booleanParam("onDemand") && hasFeatureLevel(FeatureLevels.ON_DEMAND);
+            Heartbeat heartbeat = exchange.parseBody(Heartbeat.class).withOnDemand(onDemand);
             duty = new RouteFailoverPlanner(context.fabric().view(), context.presence())
                     .monitoringFor(member.node(), !support.isLeaderless());
             Heartbeat.ForwardingReport carrying = heartbeat.carrying();
@@ -149,16 +154,16 @@ final class NodeResource {
             context.presence()
                     .recordHeartbeat(node, source, reportTrusted ? heartbeat : heartbeat.withoutForwardingReport());
             context.cloneDetector().onHeartbeat(node, exchange.header(Heartbeat.PROGRAM_HEADER), source);
-            observedEndpoint = context.observedEndpoints().endpointOf(node).orElse(null);
+            if (onDemand) {
+                staticPeers = staticPeerList.of(member.node(), context.fabric().view());
+            } else {
+                observedEndpoint = context.observedEndpoints().endpointOf(node).orElse(null);
+            }
             if (member.node().isActive()) {
                 context.checkDrift(node, heartbeat, true);
             }
             reportExitSubnets = member.node().routing().approved().stream().anyMatch(route -> route.length() == 0)
-                    && context.fabric()
-                            .view()
-                            .cluster()
-                            .filter(cluster -> cluster.level() >= FeatureLevels.EXIT_SUBNETS)
-                            .isPresent();
+                    && hasFeatureLevel(FeatureLevels.EXIT_SUBNETS);
             // Subnet routers and gateways receive monitoring assignments only in heartbeat responses.
             idleGranted = broadcaster.onHeartbeat(
                     node, idleRequested && !RouteFailoverPlanner.mayNeedMonitoring(member.node()), quiet);
@@ -172,7 +177,16 @@ final class NodeResource {
                         duty,
                         idleRequested ? idleGranted : null,
                         reportExitSubnets ? true : null,
-                        quiet ? true : null));
+                        quiet ? true : null,
+                        staticPeers));
+    }
+
+    private boolean hasFeatureLevel(int level) {
+        return context.fabric()
+                .view()
+                .cluster()
+                .filter(cluster -> cluster.level() >= level)
+                .isPresent();
     }
 
     void publishKey(RestExchange exchange) {

@@ -17,6 +17,7 @@ import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.manager.relay.RelayKeyIssuer;
 import java.time.InstantSource;
 
 /** The manager services on which the REST API depends. The clock gives the time on which the managers agree. */
@@ -28,6 +29,7 @@ public record RestApiDependencies(
         SealingKeyRotation sealing,
         SigningKeyRotation signing,
         PresharedKeyIssuer preshared,
+        RelayKeyIssuer relayKeys,
         AgentlessDeviceService devices,
         NetmapPublisher netmaps,
         RejectedRequestAuditor refusals,

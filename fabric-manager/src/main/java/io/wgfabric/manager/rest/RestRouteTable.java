@@ -37,6 +37,7 @@ import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.OperatorInfo;
 import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.PresharedKeyResponse;
+import io.wgfabric.core.wire.RelayKeyResponse;
 import io.wgfabric.core.wire.SigningKeyInfo;
 import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.core.wire.TokenInfo;
@@ -58,6 +59,7 @@ import tools.jackson.databind.JsonNode;
 /** Declares all REST routes with their handlers, request and response types, and allowed callers. */
 final class RestRouteTable {
     private final NetmapStreamResource watches;
+    private final RelayResource relay;
     private final NodeResource nodes;
     private final JoinTokenResource tokens;
     private final StatusResource status;
@@ -83,7 +85,9 @@ final class RestRouteTable {
             WebUiSessionStore sessionStore,
             OidcAuthenticator oidc,
             ManagerMetrics metrics,
-            NetmapUpdateSender broadcaster) {
+            NetmapUpdateSender broadcaster,
+            RelayResource relay) {
+        this.relay = relay;
         AsyncRestResponder support = new AsyncRestResponder(context.fabric());
         watches = new NetmapStreamResource(broadcaster, metrics);
         this.metrics = metrics;
@@ -142,8 +146,20 @@ final class RestRouteTable {
                                 "Records a heartbeat. Returns the node's WireGuard endpoint as this manager sees it.")
                         .query("rest", boolean.class, "Set to true to request a longer interval between heartbeats.")
                         .query("quiet", boolean.class, "With rest, also request fewer keepalives on the watch stream.")
+                        .query("onDemand", boolean.class, "Set to true if the node connects to its peers on demand.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
+                        .withoutIdempotencyKey(),
+                route(GET, "/v1/relay/key", relay::key, NODE)
+                        .withSummary("Returns the key with which the node registers with relays over UDP.")
+                        .returns(RelayKeyResponse.class),
+                route(GET, RelayResource.FRAMES_PATH, relay::receive, NODE)
+                        .withSummary(
+                                "Streams the encrypted packets that other nodes send to this node through the relay.")
+                        .produces(ApiRoute.BINARY),
+                route(POST, RelayResource.FRAMES_PATH, relay::send, NODE)
+                        .withSummary("Relays encrypted packets to other nodes.")
+                        .accepts(byte[].class)
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/nodes", nodes::list, VIEWER, MANAGER)
                         .withSummary("Lists nodes, ordered by ID.")

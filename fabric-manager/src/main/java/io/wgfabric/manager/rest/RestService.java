@@ -7,6 +7,7 @@ import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.manager.relay.Relay;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore;
@@ -66,6 +67,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     private final AuthFilter auth;
     private final OidcAuthenticator oidc;
     private final NetmapUpdateSender broadcaster;
+    private final Relay relay;
     private final ManagerMetrics metrics;
     private final RestRouteTable routes;
     private final RequestRouter router;
@@ -88,9 +90,16 @@ public final class RestService implements RequestHandler, AutoCloseable {
         auth = new AuthFilter(
                 context.fabric(), trust, context.refusals(), anonymousLimiter, sessions, oidc, context.clock());
         broadcaster = new NetmapUpdateSender(context, stallTimeout, maxStreams);
-        metrics = new ManagerMetrics(context, broadcaster::size);
-        routes = new RestRouteTable(context, auth, sessions, oidc, metrics, broadcaster);
+        relay = new Relay(context.fabric()::view, context.relayKeys(), Relay.DEFAULT_BYTES_PER_SECOND);
+        metrics = new ManagerMetrics(context, broadcaster::size, relay);
+        routes = new RestRouteTable(
+                context, auth, sessions, oidc, metrics, broadcaster, new RelayResource(relay, context.relayKeys()));
         router = new RequestRouter(routes.all());
+    }
+
+    /** Returns the relay, which this service closes. It accepts only HTTP until it is made to listen on UDP. */
+    public Relay relay() {
+        return relay;
     }
 
     public RestApiDependencies context() {
@@ -126,8 +135,13 @@ public final class RestService implements RequestHandler, AutoCloseable {
         long startNanos = System.nanoTime();
         String authorization = request.headers().apply("Authorization");
         String session = authorization == null ? RestExchange.cookie(request, WebUiSessionStore.COOKIE) : null;
-        boolean exempt = RATE_LIMIT_EXEMPT_PATHS.contains(match.route().path());
-        return auth.authenticate(request.certificates(), authorization, session, request.remoteAddress(), exempt)
+
+        return auth.authenticate(
+                        request.certificates(),
+                        authorization,
+                        session,
+                        request.remoteAddress(),
+                        rateLimit(match.route()))
                 .thenCompose(caller -> dispatch(request, match, caller, session, headers))
                 .exceptionally(failure -> reject(request, failure))
                 .thenApply(response -> {
@@ -137,6 +151,15 @@ public final class RestService implements RequestHandler, AutoCloseable {
                     }
                     return response;
                 });
+    }
+
+    private static AuthFilter.RateLimit rateLimit(ApiRoute route) {
+        if (route.path().equals(RelayResource.FRAMES_PATH) && route.method().equals(ApiRoute.POST)) {
+            return AuthFilter.RateLimit.RELAY;
+        }
+        return RATE_LIMIT_EXEMPT_PATHS.contains(route.path())
+                ? AuthFilter.RateLimit.NODES_ONLY
+                : AuthFilter.RateLimit.DEFAULT;
     }
 
     private CompletionStage<RestResponse> dispatch(
@@ -203,6 +226,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     @Override
     public void close() {
         broadcaster.close();
+        relay.close();
         oidc.close();
         metrics.close();
     }

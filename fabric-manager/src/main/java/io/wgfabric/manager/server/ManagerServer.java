@@ -21,6 +21,8 @@ import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.manager.relay.Relay;
+import io.wgfabric.manager.relay.RelayKeyIssuer;
 import io.wgfabric.manager.rest.ObservedPeerEndpoints;
 import io.wgfabric.manager.rest.RestApiDependencies;
 import io.wgfabric.manager.rest.RestService;
@@ -34,6 +36,7 @@ import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -180,6 +183,7 @@ public final class ManagerServer implements AutoCloseable {
                 new SealingKeyRotation(fabric, sealingKey),
                 new SigningKeyRotation(fabric, keyring, sealingKey, fabric.clock()),
                 new PresharedKeyIssuer(fabric, sealingKey),
+                new RelayKeyIssuer(() -> sealingKey.apply(fabric.view())),
                 new AgentlessDeviceService(fabric, keyring, refusals, presence, sealingKey),
                 netmaps,
                 refusals,
@@ -231,6 +235,7 @@ public final class ManagerServer implements AutoCloseable {
                 this::onHalted);
         resources.addFirst(tasks);
         tasks.start();
+        startUdpRelay(service.relay(), advertised);
         if (settings.stunPort() != 0) {
             resources.addFirst(StunServer.start(settings.bind(), settings.stunPort()));
         }
@@ -242,6 +247,17 @@ public final class ManagerServer implements AutoCloseable {
         ClusterId cluster = context.keyring().cluster();
         String api = advertised.services().api();
         LOGGER.log(Level.INFO, "Manager {0} is serving cluster {1} at {2}", self().name(), cluster, api);
+    }
+
+    /** A busy UDP port is not fatal, because nodes can still use the relay over TLS. */
+    private void startUdpRelay(Relay relay, AdvertisedAddresses advertised) {
+        try {
+            var unused = relay.listen(
+                    new InetSocketAddress(settings.bind(), settings.port()),
+                    advertised.endpoints().addresses());
+        } catch (IOException e) {
+            LOGGER.log(Level.WARNING, "Relaying only over TLS: {0}", e.getMessage());
+        }
     }
 
     private void onRemoved() {

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.nat.StunCodec;
+import io.wgfabric.agent.nat.StunMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.core.ratelimit.RateLimiter;
@@ -60,7 +61,7 @@ final class StunServer implements AutoCloseable {
     }
 
     private void serve() {
-        ByteBuffer buffer = ByteBuffer.allocate(StunCodec.MAX_BYTES + 1);
+        ByteBuffer buffer = ByteBuffer.allocate(StunMessage.MAX_BYTES + 1);
         while (channel.isOpen()) {
             try {
                 buffer.clear();

@@ -55,10 +55,10 @@ class OpenApiContractTest extends ManagerTestBase {
     }
 
     @Test
-    void everyRequestBodyRejectsUnknownFields() throws Exception {
+    void everyJsonRequestBodyRejectsUnknownFields() throws Exception {
         for (String route : openApi.routes()) {
             String body = SampleRequests.body(route, manager);
-            if (body == null) {
+            if (body == null || route.equals("POST /v1/relay/frames")) {
                 continue;
             }
             String withUnknownField = body.replaceFirst("}$", ",\"colour\":\"red\"}");

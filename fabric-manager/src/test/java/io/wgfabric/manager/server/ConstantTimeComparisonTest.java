@@ -43,6 +43,7 @@ class ConstantTimeComparisonTest {
             Map.entry("HistoryFingerprint.java", "datagram magic number"),
             Map.entry("IdentityStore.java", "certificates are public"),
             Map.entry("PublicKey.java", "public keys"),
+            Map.entry("StunMessage.java", "a CRC-32 checksum"),
             Map.entry("JsonSchemaGenerator.java", "method parameters"),
             Map.entry("SecretBuffer.java", "terminator bytes of a response"),
             Map.entry("SignatureProviderSelector.java", "common prefix of encoded public keys"),

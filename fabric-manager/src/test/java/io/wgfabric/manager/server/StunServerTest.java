@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.nat.StunClient;
 import io.wgfabric.agent.nat.StunCodec;
+import io.wgfabric.agent.nat.StunMessage;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -83,7 +84,7 @@ class StunServerTest {
 
             // The client sends the request and at most one retransmission in that time.
             silent.setSoTimeout(100);
-            DatagramPacket request = new DatagramPacket(new byte[StunCodec.MAX_BYTES], StunCodec.MAX_BYTES);
+            DatagramPacket request = new DatagramPacket(new byte[StunMessage.MAX_BYTES], StunMessage.MAX_BYTES);
             silent.receive(request);
             assertThrows(SocketTimeoutException.class, () -> {
                 silent.receive(request);
@@ -97,9 +98,9 @@ class StunServerTest {
     void rateLimitsResponsesPerSource() throws Exception {
         try (StunServer server = StunServer.start("127.0.0.1", 0);
                 DatagramSocket socket = socket("127.0.0.1")) {
-            byte[] request = StunCodec.request(Bytes.of(new byte[StunCodec.TRANSACTION_BYTES]));
+            byte[] request = StunCodec.request(Bytes.of(new byte[StunMessage.TRANSACTION_BYTES]));
             InetSocketAddress serverAddress = socketAddress("127.0.0.1", server.port());
-            DatagramPacket response = new DatagramPacket(new byte[StunCodec.MAX_BYTES], StunCodec.MAX_BYTES);
+            DatagramPacket response = new DatagramPacket(new byte[StunMessage.MAX_BYTES], StunMessage.MAX_BYTES);
             socket.setSoTimeout(300);
             long startNanos = System.nanoTime();
             int responses = 0;

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -152,16 +153,16 @@ final class ApiAuthorizationFixture implements AutoCloseable {
             TestRestClient client, String route, NodeId node, TestManager manager, KeyPair callerKey) throws Exception {
         String method = route.substring(0, route.indexOf(' '));
         String path = SampleRequests.path(route, node.text(), manager);
-        if (path.equals("/v1/watch")) {
-            return watch(client);
+        if (Set.of("GET /v1/watch", "GET /v1/relay/frames").contains(route)) {
+            return openStream(client, path);
         }
         SampleRequests.prepare(route, node, manager);
         String body = SampleRequests.body(route, manager, callerKey);
         return new CallResult(body == null ? client.send(method, path) : client.send(method, path, body));
     }
 
-    private static CallResult watch(TestRestClient client) throws IOException, InterruptedException {
-        TestResponse rejection = client.tryOpenStream("/v1/watch");
+    private static CallResult openStream(TestRestClient client, String path) throws IOException, InterruptedException {
+        TestResponse rejection = client.tryOpenStream(path);
         return new CallResult(rejection == null ? STREAM_OPENED : rejection);
     }
 

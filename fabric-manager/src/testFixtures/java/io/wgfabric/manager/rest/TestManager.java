@@ -50,6 +50,7 @@ import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.manager.relay.RelayKeyIssuer;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.PermissiveClientTrustManager;
 import io.wgfabric.manager.server.ManagerHttpServer;
@@ -116,6 +117,7 @@ final class TestManager implements AutoCloseable {
                 new SealingKeyRotation(fabric, view -> Bytes.of(sealingKey)),
                 new SigningKeyRotation(fabric, keyring, view -> Bytes.of(sealingKey), clock),
                 new PresharedKeyIssuer(fabric, view -> Bytes.of(sealingKey)),
+                new RelayKeyIssuer(() -> Bytes.of(sealingKey)),
                 new AgentlessDeviceService(fabric, keyring, rejections, presence, view -> Bytes.of(sealingKey)),
                 netmaps,
                 rejections,

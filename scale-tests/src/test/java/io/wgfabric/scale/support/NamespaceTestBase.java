@@ -10,8 +10,10 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.netns.NamespaceNetwork;
 import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.netns.NatRouter;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterAll;
@@ -35,6 +37,7 @@ public abstract class NamespaceTestBase {
     protected final NamespaceNetwork network;
     protected final MarkdownTable table;
     private final boolean hasTable;
+    private final List<NatRouter> nats = new ArrayList<>();
     private int hostCount;
 
     protected NamespaceTestBase(int managers, String... headings) {
@@ -57,6 +60,24 @@ public abstract class NamespaceTestBase {
     /** Adds a host in 198.51.100.0/24, a subnet without managers. */
     protected final NamespaceTestHost addHost(String name) {
         return network.add(name, "198.51.100." + ++hostCount);
+    }
+
+    /** Adds a host behind a NAT router of its own. */
+    protected final NamespaceTestHost addHostBehindNat(String name, NatRouter.Mapping mapping) {
+        NamespaceTestHost router = addHost("r" + name);
+        nats.add(NatRouter.enable(router, mapping, 51_820));
+        return network.addBehind(router, name, "10.1." + hostCount + ".2");
+    }
+
+    /** Returns the routers that {@link #addHostBehindNat} has added. */
+    protected final List<NatRouter> nats() {
+        return nats;
+    }
+
+    protected final void awaitNatDetected(FabricNode node) {
+        await(
+                node + " to publish its public endpoint",
+                () -> cluster.runCliJson("node", "show", node.name()).toString().contains("198.51.100."));
     }
 
     protected final FabricNode addPeer(String name) {

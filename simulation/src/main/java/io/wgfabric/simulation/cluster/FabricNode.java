@@ -2,6 +2,7 @@ package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.storage.ServerSettings;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ContinuousPing;
@@ -22,6 +23,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -222,9 +224,42 @@ public final class FabricNode {
                 .toList();
     }
 
-    /** Returns whether this node sends packets to the given peer directly rather than through a relay. */
+    /**
+     * Returns whether WireGuard sends this node's packets straight to the given peer. It does not while the pair is idle,
+     * relayed or behind a hub.
+     */
     public boolean isDirect(FabricNode peer) {
-        return allowedIps(peer).contains(peer.v4().toPrefix());
+        String linePrefix = peer.publicKey() + "\t";
+        return allowedIps(peer).contains(peer.v4().toPrefix())
+                && run("wg", "show", INTERFACE, "endpoints")
+                        .out()
+                        .lines()
+                        .anyMatch(line -> line.startsWith(linePrefix) && !line.startsWith(linePrefix + "127."));
+    }
+
+    /** Returns the phase of each on-demand connection that is not idle, such as {@code DIRECT}, by the peer's node ID. */
+    public Map<String, String> activeConnections() {
+        return pathReport()
+                .path("connections")
+                .valueStream()
+                .collect(Collectors.toMap(
+                        entry -> entry.path("peer").asString(),
+                        entry -> entry.path("phase").asString()));
+    }
+
+    /** Returns the transports of this node's relay sessions: {@code UDP}, {@code TLS} or {@code NONE}. */
+    public Set<String> relayTransports() {
+        return pathReport()
+                .path("relays")
+                .valueStream()
+                .map(relay -> relay.path("transport").asString())
+                .collect(Collectors.toSet());
+    }
+
+    private JsonNode pathReport() {
+        return Json.mapper()
+                .readTree(machine.readFile(
+                        local().dataDirectory().resolve("paths.json").toString()));
     }
 
     public ContinuousPing startPing(Address target, Duration interval) {

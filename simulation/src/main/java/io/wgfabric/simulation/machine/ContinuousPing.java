@@ -2,6 +2,7 @@ package io.wgfabric.simulation.machine;
 
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,18 @@ public final class ContinuousPing implements AutoCloseable {
 
     private static final String START_SCRIPT = "setsid fping -l -t 2000 -p $2 $3 >$1 2>&1 & echo $!";
 
-    private record Direction(TestHost from, String file, String pid, Duration interval) {
+    private record Direction(TestHost from, Address target, String file, String pid, Duration interval, Instant start) {
+        /** Prints when the first packet was lost, for comparison with the nodes' logs. */
+        PingStats finalStats() {
+            String output = from.readFile(file);
+            PingStats stats = PingStats.parse(output, interval);
+            if (stats.lost() > 0) {
+                Instant firstLoss = start.plus(interval.multipliedBy(PingStats.firstLost(output)));
+                System.out.println(from + " to " + target + ": " + stats + "; the first at about " + firstLoss);
+            }
+            return stats;
+        }
+
         PingStats stats() {
             return PingStats.parse(from.readFile(file), interval);
         }
@@ -32,7 +44,8 @@ public final class ContinuousPing implements AutoCloseable {
 
     public ContinuousPing(TestHost from, Address target, Duration interval) {
         String file = from.newTempPath();
-        directions.add(new Direction(from, file, from.sh(START_SCRIPT, file, interval.toMillis(), target), interval));
+        directions.add(new Direction(
+                from, target, file, from.sh(START_SCRIPT, file, interval.toMillis(), target), interval, Instant.now()));
     }
 
     /** Adds the running pings of {@code other} to this instance. Returns this instance. */
@@ -65,7 +78,8 @@ public final class ContinuousPing implements AutoCloseable {
 
     /** Stops the pings and returns their statistics. Throws if no packets were sent. */
     public PingStats stop() {
-        Optional<PingStats> total = directions.stream().map(Direction::stats).reduce(PingStats::plus);
+        Optional<PingStats> total =
+                directions.stream().map(Direction::finalStats).reduce(PingStats::plus);
         close();
         return total.filter(stats -> stats.sent() > 0)
                 .orElseThrow(() -> new TestClusterException("fping did not report any packets"));

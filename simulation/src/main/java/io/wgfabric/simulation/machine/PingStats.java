@@ -30,6 +30,16 @@ public record PingStats(int sent, int lost, Duration longestOutage) {
         return new PingStats(sent, sent - received.cardinality(), interval.multipliedBy(longestGap));
     }
 
+    /** Returns the sequence number of the first packet without a reply. */
+    static int firstLost(String output) {
+        BitSet received = new BitSet();
+        LINE.matcher(output)
+                .results()
+                .filter(line -> line.group(2).endsWith("bytes"))
+                .forEach(line -> received.set(Integer.parseInt(line.group(1))));
+        return received.nextClearBit(0);
+    }
+
     PingStats plus(PingStats other) {
         return new PingStats(
                 sent + other.sent, lost + other.lost, Durations.max(List.of(longestOutage, other.longestOutage)));

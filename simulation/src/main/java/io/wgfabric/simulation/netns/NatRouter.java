@@ -63,6 +63,11 @@ public final class NatRouter {
     public void reboot(Mapping mapping) {
         portOffset += 1_000;
         applyRules(mapping);
+        forgetConnections();
+    }
+
+    /** Drops all NAT mappings, as if they had timed out. */
+    public void forgetConnections() {
         // Masquerading flushes the conntrack entries of an interface that goes down.
         router.disconnect();
         router.reconnect();

@@ -55,7 +55,7 @@ public final class OpenApiGenerator {
         ObjectNode paths = document.putObject("paths");
         // Generate request body schemas first: these records reject unknown fields wherever else they appear.
         for (ApiRoute route : routes) {
-            if (route.input().body() != null) {
+            if (route.input().body() != null && route.input().body().isRecord()) {
                 schemas.of(route.input().body(), true);
             }
         }
@@ -106,12 +106,14 @@ public final class OpenApiGenerator {
             addParameter(parameters, "Idempotency-Key", "header", String.class, description);
         }
         if (route.input().body() != null) {
-            operation
-                    .putObject("requestBody")
-                    .put("required", true)
-                    .putObject("content")
-                    .putObject(ApiRoute.JSON)
-                    .set("schema", schemas.of(route.input().body(), true));
+            ObjectNode content =
+                    operation.putObject("requestBody").put("required", true).putObject("content");
+            if (route.input().body() == byte[].class) {
+                content.putObject(ApiRoute.BINARY);
+            } else {
+                content.putObject(ApiRoute.JSON)
+                        .set("schema", schemas.of(route.input().body(), true));
+            }
         }
         addResponses(operation.putObject("responses"), route);
         return operation;

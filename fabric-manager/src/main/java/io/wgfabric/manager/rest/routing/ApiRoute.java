@@ -22,6 +22,7 @@ public record ApiRoute(
     public static final String DELETE = "DELETE";
 
     public static final String JSON = "application/json";
+    public static final String BINARY = "application/octet-stream";
 
     /**
      * Describes the request that a route accepts. If {@code usesIdempotencyKey} is set, an {@code Idempotency-Key}

@@ -230,7 +230,7 @@ public final class RestExchange {
     }
 
     /** Defers sending the response until the given asynchronous stage has finished building it. */
-    void completeAfter(CompletionStage<?> stage) {
+    public void completeAfter(CompletionStage<?> stage) {
         completion = stage;
     }
 

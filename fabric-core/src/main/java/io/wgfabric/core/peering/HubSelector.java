@@ -10,43 +10,38 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Selects relays from the hubs that are not behind a NAT. Both ends of a pair must select the same relay, because
+ * Selects the hub that forwards between two nodes, from those that are not behind a NAT. Both ends of a pair must select the same hub, because
  * WireGuard accepts a source address from only one peer. The order therefore depends only on node IDs, and spreads
- * pairs across relays by rendezvous hashing (Thaler and Ravishankar, 1998).
+ * pairs across hubs by rendezvous hashing (Thaler and Ravishankar, 1998).
  */
-public final class RelaySelector {
+public final class HubSelector {
     private static final long FNV_OFFSET = 0xcbf2_9ce4_8422_2325L;
     private static final long FNV_PRIME = 0x0000_0100_0000_01b3L;
 
     private static final long MIX_1 = 0xff51_afd7_ed55_8ccdL;
     private static final long MIX_2 = 0xc4ce_b9fe_1a85_ec53L;
 
-    private final List<NodeId> relays;
+    private final List<NodeId> hubs;
 
-    public RelaySelector(Netmap netmap) {
-        relays = netmap.members().stream()
-                .filter(RelaySelector::canRelay)
+    public HubSelector(Netmap netmap) {
+        hubs = netmap.members().stream()
+                .filter(HubSelector::canForward)
                 .map(Member::id)
                 .sorted()
                 .toList();
     }
 
-    /** Returns whether the node can relay packets for other nodes. */
-    public static boolean canRelay(Member node) {
+    /** Returns whether the node can forward packets for other nodes. */
+    public static boolean canForward(Member node) {
         return node.isHub() && !EndpointCandidate.isBehindNat(node);
     }
 
-    /** Returns up to {@code count} relays with the lowest IDs. */
-    public List<NodeId> first(int count) {
-        return relays.stream().limit(count).toList();
-    }
-
-    /** Selects the relay for traffic between two nodes. Uses rendezvous hashing and prefers live relays. */
-    public Optional<NodeId> relayFor(NodeId a, NodeId b, Predicate<NodeId> isAlive) {
+    /** Selects the hub for traffic between two nodes. Uses rendezvous hashing and prefers live hubs. */
+    public Optional<NodeId> hubBetween(NodeId a, NodeId b, Predicate<NodeId> isAlive) {
         String pair = a.compareTo(b) < 0 ? a.text() + b.text() : b.text() + a.text();
-        List<NodeId> ordered = relays.stream()
-                .filter(relay -> !relay.equals(a) && !relay.equals(b))
-                .sorted(Comparator.comparingLong((NodeId relay) -> hash(relay.text() + pair))
+        List<NodeId> ordered = hubs.stream()
+                .filter(hub -> !hub.equals(a) && !hub.equals(b))
+                .sorted(Comparator.comparingLong((NodeId hub) -> hash(hub.text() + pair))
                         .thenComparing(Comparator.naturalOrder()))
                 .toList();
         return first(ordered, isAlive);
@@ -56,7 +51,7 @@ public final class RelaySelector {
      * Selects the hub for a spoke node. Picks the lowest ID among the live hubs, or among all hubs if none is alive.
      */
     public Optional<NodeId> hubFor(NodeId spoke, Predicate<NodeId> isAlive) {
-        return first(relays.stream().filter(relay -> !relay.equals(spoke)).toList(), isAlive);
+        return first(hubs.stream().filter(hub -> !hub.equals(spoke)).toList(), isAlive);
     }
 
     private static Optional<NodeId> first(List<NodeId> ordered, Predicate<NodeId> isAlive) {

@@ -1,4 +1,4 @@
-package io.wgfabric.agent;
+package io.wgfabric.agent.underlay;
 
 import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
@@ -9,27 +9,25 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.core.netmap.Netmap;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /** A snapshot of the node's WireGuard interfaces, together with the netmap in use at the time. */
-record InterfaceSnapshot(Netmap netmap, ObservedWireGuardState actual, Instant takenAt) {
+public record InterfaceSnapshot(Netmap netmap, ObservedWireGuardState actual, Instant takenAt) {
     /** How long a peer's endpoint may be cached. After that, the WireGuard interface is read again. */
     private static final Duration MAX_AGE = Duration.ofSeconds(2);
 
     /** Returns a peer's endpoint on the main WireGuard interface. Empty if the peer has no live session. */
-    Optional<Endpoint> endpointOf(NodeId node, Instant now) {
+    public Optional<Endpoint> endpointOf(NodeId node, Instant now) {
         return netmap.member(node)
                 .map(member -> actual.main().peers().get(member.keys().main()))
                 .filter(entry -> entry.isLive(now))
-                .map(ObservedPeerState::endpoint);
+                .map(ObservedPeerState::remoteEndpoint);
     }
 
     /** Returns whether this snapshot may hold an outdated endpoint for a peer. */
-    boolean isStaleFor(NodeId node, Instant now) {
+    public boolean isStaleFor(NodeId node, Instant now) {
         boolean roams = netmap.member(node)
                 .map(member -> member.endpoints().reflexive() != null)
                 .orElse(true);
@@ -38,27 +36,17 @@ record InterfaceSnapshot(Netmap netmap, ObservedWireGuardState actual, Instant t
     }
 
     /** Returns each manager's underlay IP address, as seen by WireGuard. */
-    Map<NodeId, Address> managerAddresses() {
+    public Map<NodeId, Address> managerAddresses() {
         Map<NodeId, Address> addresses = new TreeMap<>();
         for (Netmap.Member member : netmap.members()) {
             ObservedPeerState peer = member.api() == null
                     ? null
                     : actual.main().peers().get(member.keys().key(InterfaceSlot.MAIN));
-            if (peer != null && peer.endpoint() != null) {
-                addresses.put(member.id(), peer.endpoint().address());
+            Endpoint endpoint = peer == null ? null : peer.remoteEndpoint();
+            if (endpoint != null) {
+                addresses.put(member.id(), endpoint.address());
             }
         }
         return addresses;
-    }
-
-    /** Returns one overlay address for each peer with a live session. */
-    List<Address> connectedPeers() {
-        return netmap.members().stream()
-                .filter(member -> Stream.of(
-                                actual.main().peers().get(member.keys().key(InterfaceSlot.MAIN)),
-                                actual.spare().peers().get(member.keys().key(InterfaceSlot.SPARE)))
-                        .anyMatch(peer -> peer != null && peer.isLive(takenAt)))
-                .flatMap(member -> member.addresses().stream().limit(1))
-                .toList();
     }
 }

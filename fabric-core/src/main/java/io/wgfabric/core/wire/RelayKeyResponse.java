@@ -1,0 +1,15 @@
+package io.wgfabric.core.wire;
+
+import io.wgfabric.api.common.Bytes;
+
+/**
+ * The response to {@code GET /v1/relay/key}.
+ *
+ * @param key the secret with which the node authenticates to any manager's relay over UDP, 32 bytes
+ */
+public record RelayKeyResponse(Bytes key) {
+    @Override
+    public String toString() {
+        return "RelayKeyResponse[…]";
+    }
+}

@@ -1,0 +1,46 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.core.wire.RelayKeyResponse;
+import io.wgfabric.manager.relay.Relay;
+import io.wgfabric.manager.relay.RelayKeyIssuer;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.rest.routing.ApiRoute;
+import io.wgfabric.manager.rest.routing.RestExchange;
+
+/** The REST endpoints of the {@link Relay}, for nodes that cannot reach it over UDP. */
+final class RelayResource {
+    static final String FRAMES_PATH = "/v1/relay/frames";
+
+    private final Relay relay;
+    private final RelayKeyIssuer keys;
+
+    RelayResource(Relay relay, RelayKeyIssuer keys) {
+        this.relay = relay;
+        this.keys = keys;
+    }
+
+    void key(RestExchange exchange) {
+        exchange.noStore().sendJson(200, new RelayKeyResponse(keys.keyOf(caller(exchange))));
+    }
+
+    void receive(RestExchange exchange) {
+        exchange.header("Content-Type", ApiRoute.BINARY).noStore();
+        if (exchange.request().method().equals(ApiRoute.GET)) {
+            NodeId node = caller(exchange);
+            exchange.request().connection().disableTimeout();
+            exchange.stream(output -> relay.attach(node, output));
+        }
+    }
+
+    void send(RestExchange exchange) {
+        // Respond only afterwards, so that a node cannot queue more than its requests in flight.
+        exchange.status(204)
+                .completeAfter(
+                        relay.forward(caller(exchange), exchange.request().body()));
+    }
+
+    private static NodeId caller(RestExchange exchange) {
+        return ((ApiCallerIdentity.Member) exchange.caller()).node().id();
+    }
+}

@@ -1,0 +1,239 @@
+package io.wgfabric.scale.nat;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.ContinuousPing;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.machine.TestFileUtils;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.netns.NatRouter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Connects every kind of network to every other, and verifies what the relay can see. The peers are public, behind NATs
+ * of both kinds, without UDP, and behind an HTTP proxy. Requires tcpdump and tinyproxy.
+ */
+@Tag("relay")
+final class EncryptedRelayTest extends NamespaceTestBase {
+    private static final Duration PING_INTERVAL = Duration.ofMillis(100);
+    private static final String MARKER = "plaintext-marker";
+    private static final String BLOCK_UDP = """
+            table inet lab-no-udp {
+                chain out { type filter hook postrouting priority filter; oifname "eth0" meta l4proto udp drop; }
+                chain in { type filter hook prerouting priority filter; iifname "eth0" meta l4proto udp drop; }
+            }
+            """;
+
+    private final FabricNode open = addPeer("public");
+    private final FabricNode cone1 = cluster.addPeer(addHostBehindNat("cone1", NatRouter.Mapping.INDEPENDENT));
+    private final FabricNode cone2 = cluster.addPeer(addHostBehindNat("cone2", NatRouter.Mapping.INDEPENDENT));
+    private final FabricNode symmetric1 = cluster.addPeer(addHostBehindNat("sym1", NatRouter.Mapping.DEPENDENT));
+    private final FabricNode symmetric2 = cluster.addPeer(addHostBehindNat("sym2", NatRouter.Mapping.DEPENDENT));
+    private final FabricNode noUdp = cluster.addPeer(withoutUdp(addHost("no-udp")));
+    private final FabricNode proxied = cluster.addPeer(behindProxy(withoutUdp(addHost("proxied"))));
+
+    EncryptedRelayTest() {
+        super(2, "scenario", "result");
+        Stream.of(cone1, cone2, symmetric1, symmetric2).forEach(this::awaitNatDetected);
+        await(
+                "the TLS relays",
+                () -> Stream.of(noUdp, proxied)
+                        .allMatch(peer -> peer.relayTransports().equals(Set.of("TLS"))));
+    }
+
+    private static NamespaceTestHost withoutUdp(NamespaceTestHost host) {
+        host.nft(BLOCK_UDP);
+        return host;
+    }
+
+    private NamespaceTestHost behindProxy(NamespaceTestHost host) {
+        NamespaceTestHost proxy = addHost("proxy");
+        proxy.sh(
+                "printf 'Port 3128\\nConnectPort 7443\\n' >/run/proxy.conf; tinyproxy -c /run/proxy.conf >/dev/null 2>&1");
+        host.nft("""
+                table inet lab-proxy-only {
+                    chain out { type filter hook postrouting priority filter; oifname "eth0" meta l4proto tcp ip daddr != %s drop; }
+                }
+                """.formatted(proxy.address()));
+        host.setWrapper(List.of("env", "HTTPS_PROXY=" + proxy.address() + ":3128"));
+        return host;
+    }
+
+    @Test
+    @Order(1)
+    void everyPairIsConnectedAndLosesNothingInKeyRotations() {
+        List<FabricNode> peers = cluster.peers();
+        List<ContinuousPing> pings = new ArrayList<>();
+        for (int i = 0; i < peers.size(); i++) {
+            for (FabricNode other : peers.subList(i + 1, peers.size())) {
+                pings.add(peers.get(i).startPing(other.v4(), PING_INTERVAL));
+            }
+        }
+        PingStats stats = pings.stream()
+                .reduce(ContinuousPing::and)
+                .orElseThrow()
+                .measureDuring(() -> {
+                    assertPaths();
+                    peers.forEach(cluster::rotateKeys);
+                    assertPaths();
+                });
+
+        table.addRow(pings.size() + " pairs, " + peers.size() + " rotations", stats);
+        assertEquals(0, stats.lost());
+    }
+
+    private void assertPaths() {
+        await(
+                "the direct paths",
+                () -> cone1.isDirect(cone2)
+                        && Stream.of(cone1, cone2, symmetric1, symmetric2).allMatch(open::isDirect));
+        assertFalse(symmetric1.isDirect(symmetric2));
+        assertFalse(noUdp.isDirect(open));
+        assertFalse(proxied.isDirect(noUdp));
+    }
+
+    @Test
+    @Order(2)
+    void relayCarriesOnlyCiphertext() {
+        List<Process> captures = cluster.managers().stream()
+                .map(EncryptedRelayTest::startCapture)
+                .toList();
+        String pattern = HexFormat.of().formatHex(MARKER.getBytes(StandardCharsets.US_ASCII));
+        for (FabricNode target : List.of(symmetric2, noUdp, proxied)) {
+            symmetric1.runChecked(
+                    "ping",
+                    "-c10",
+                    "-i0.1",
+                    "-w20",
+                    "-s1000",
+                    "-p",
+                    pattern,
+                    target.v4().toString());
+        }
+        await("the capture to contain relayed pings", () -> captured().contains("UDP, length 1082"));
+        assertFalse(captured().contains(MARKER));
+
+        // The same capture does show plaintext that is meant for the manager.
+        symmetric1.runChecked(
+                "ping",
+                "-c1",
+                "-w20",
+                "-p",
+                pattern,
+                cluster.managers().get(0).v4().toString());
+        await("the capture to contain the manager's own ping", () -> captured().contains(MARKER));
+        captures.forEach(Process::destroy);
+    }
+
+    private static Process startCapture(FabricNode manager) {
+        Process capture = manager.host()
+                .spawn(
+                        Map.of(),
+                        captureFile(manager),
+                        List.of("tcpdump", "-Z", "root", "-lnA", "-i", "any", "not", "port", "7800"));
+        await(
+                "the capture to start",
+                () -> TestFileUtils.read(captureFile(manager), 0).contains("listening on"));
+        return capture;
+    }
+
+    private static Path captureFile(FabricNode manager) {
+        return manager.host().disk().resolve("capture.txt");
+    }
+
+    private String captured() {
+        return cluster.managers().stream()
+                .map(manager -> TestFileUtils.read(captureFile(manager), 0))
+                .collect(Collectors.joining());
+    }
+
+    @Test
+    @Order(3)
+    void exitNodeAndSubnetRouteWorkOverRelayThroughKeyRotation() {
+        Address printer = addHostBehind(symmetric2, "10.3.1.2");
+        Address website = network.add("website", "93.184.216.34").address();
+        advertiseAndApprove(symmetric2, "10.3.1.0/24,0.0.0.0/0");
+        for (FabricNode client : List.of(symmetric1, noUdp)) {
+            await(
+                    "the exit node to be selected",
+                    () -> client.machine()
+                            .runProgram(List.of("peer", "exit-node", symmetric2.name()))
+                            .ok());
+            client.machine().awaitPing(printer);
+            client.machine().awaitPing(website);
+            assertTrue(
+                    client.run("ip", "route", "get", website.toString()).out().contains("dev wgf"));
+
+            PingStats stats = client.startPing(printer)
+                    .and(client.startPing(website))
+                    .measureDuring(() -> {
+                        cluster.rotateKeys(symmetric2);
+                        cluster.rotateKeys(client);
+                    });
+
+            table.addRow("exit node and subnet route of " + client, stats);
+            assertEquals(0, stats.lost());
+            assertFalse(client.isDirect(symmetric2));
+            client.runCli("peer", "exit-node", "off");
+        }
+    }
+
+    @Test
+    @Order(4)
+    void returnsToUdpAndToDirectPathWithoutLoss() {
+        PingStats stats = noUdp.startPing(open.v4())
+                .and(noUdp.startPing(symmetric1.v4()))
+                .measureDuring(() -> {
+                    noUdp.host().nft("delete table inet lab-no-udp");
+                    await("UDP to be used again", () -> noUdp.relayTransports().equals(Set.of("UDP")));
+                    await("the direct paths", () -> noUdp.isDirect(open) && noUdp.isDirect(symmetric1));
+                });
+
+        table.addRow("UDP is unblocked", stats);
+        assertEquals(0, stats.lost());
+    }
+
+    @Test
+    @Order(5)
+    void fallsBackToTlsWhenUdpIsBlockedUnderTraffic() {
+        PingStats stats = noUdp.startPing(open.v4()).measureDuring(() -> withoutUdp(noUdp.host()));
+
+        table.addRow("UDP is blocked", stats);
+        checkLatency("fallback to TLS", 5, stats.longestOutage());
+    }
+
+    @Test
+    @Order(6)
+    void relayedPairsSurviveLossOfEitherManager() {
+        for (FabricNode manager : cluster.managers()) {
+            PingStats stats = symmetric1
+                    .startPing(symmetric2.v4())
+                    .and(symmetric1.startPing(proxied.v4()))
+                    .measureDuring(manager::kill);
+            table.addRow(manager + " is killed", stats);
+            checkLatency("failover to another relay", 3, stats.longestOutage());
+            manager.restart();
+            await(
+                    "the relay to be used again",
+                    () -> Stream.of(symmetric1, symmetric2, proxied)
+                            .noneMatch(peer -> peer.relayTransports().contains("NONE")));
+        }
+    }
+}

@@ -1,0 +1,194 @@
+package io.wgfabric.scale.nat;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.ParallelTaskRunner;
+import io.wgfabric.simulation.netns.NatRouter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Verifies that an idle pair sends nothing, and that its first packet arrives whatever happened while it was idle. The
+ * cluster has two public peers, two behind NATs, and one behind a symmetric NAT, so each round wakes 10 pairs.
+ * {@code -Dondemand.rounds=N} sets the number of rounds.
+ */
+@Tag("ondemand")
+final class OnDemandConnectionTest extends NamespaceTestBase {
+    private static final int ROUNDS = Integer.getInteger("ondemand.rounds", 18);
+
+    /** Long enough for every periodic task of an agent to run. */
+    private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(30);
+
+    private static final Pattern ROUND_TRIP = Pattern.compile("time=([0-9.]+) ms");
+
+    private final FabricNode a = addPeer("a");
+    private final FabricNode b = addPeer("b");
+    private final FabricNode home = cluster.addPeer(addHostBehindNat("home", NatRouter.Mapping.INDEPENDENT));
+    private final FabricNode office = cluster.addPeer(addHostBehindNat("office", NatRouter.Mapping.INDEPENDENT));
+    private final FabricNode mobile = cluster.addPeer(addHostBehindNat("mobile", NatRouter.Mapping.DEPENDENT));
+    private final List<FabricNode> peers = List.of(a, b, home, office, mobile);
+
+    private record Trial(FabricNode from, FabricNode to) {}
+
+    OnDemandConnectionTest() {
+        super(2, "while idle", "first packets", "lost", "median", "slowest");
+        Stream.of(home, office, mobile).forEach(this::awaitNatDetected);
+    }
+
+    private void awaitIdle() {
+        await(
+                "all pairs to go idle",
+                () -> peers.stream().allMatch(peer -> peer.activeConnections().isEmpty()));
+    }
+
+    private static List<Trial> allPairs(List<FabricNode> nodes, boolean reversed) {
+        List<Trial> trials = new ArrayList<>();
+        for (int i = 0; i < nodes.size(); i++) {
+            for (FabricNode other : nodes.subList(i + 1, nodes.size())) {
+                trials.add(reversed ? new Trial(other, nodes.get(i)) : new Trial(nodes.get(i), other));
+            }
+        }
+        return trials;
+    }
+
+    /** Sends exactly one packet for each trial, all at once, and requires a reply to each. Returns the slowest. */
+    private Duration wake(String scenario, List<Trial> trials) {
+        Map<Trial, Optional<Duration>> results = ParallelTaskRunner.map(trials, trials.size(), trial -> {
+            Matcher reply = ROUND_TRIP.matcher(trial.from()
+                    .run("ping", "-c1", "-W20", trial.to().v4().toString())
+                    .out());
+            return reply.find()
+                    ? Optional.of(Duration.ofNanos((long) (Double.parseDouble(reply.group(1)) * 1e6)))
+                    : Optional.empty();
+        });
+        List<Duration> times =
+                results.values().stream().flatMap(Optional::stream).toList();
+        List<Trial> lost = trials.stream()
+                .filter(trial -> Objects.requireNonNull(results.get(trial)).isEmpty())
+                .toList();
+        assertEquals(List.of(), lost, "first packets lost after: " + scenario);
+        table.addRow(scenario, trials.size(), lost.size(), Durations.median(times), Durations.max(times));
+        return Durations.max(times);
+    }
+
+    @Test
+    @Order(1)
+    void idlePairSendsNothingBeforeAndAfterTraffic() {
+        a.host().nft("""
+                table inet lab-pair {
+                    chain out { type filter hook postrouting priority 400; ip daddr %1$s counter; }
+                    chain in { type filter hook prerouting priority -400; ip saddr %1$s counter; }
+                }
+                """.formatted(b.address()));
+        assertFalse(Await.poll(OBSERVATION_PERIOD, () -> a.host().countedPackets("lab-pair") > 0));
+
+        wake("nothing", List.of(new Trial(a, b)));
+        await(
+                "a direct path",
+                () -> a.isDirect(b) && b.isDirect(a) && !a.activeConnections().isEmpty());
+        awaitIdle();
+
+        long packets = a.host().countedPackets("lab-pair");
+        assertTrue(packets > 0, "the counter must see the pair's traffic");
+        assertFalse(Await.poll(OBSERVATION_PERIOD, () -> a.host().countedPackets("lab-pair") > packets));
+    }
+
+    /** No pair but the first has a session yet, so both ends start a handshake. A collision would cost 5 s. */
+    @Test
+    @Order(2)
+    void simultaneousFirstPacketsArrive() {
+        List<Trial> bothWays = Stream.concat(allPairs(peers, false).stream(), allPairs(peers, true).stream())
+                .toList();
+        checkLatency("simultaneous first packets", 4, wake("both ends send at once", bothWays));
+    }
+
+    @Test
+    @Order(3)
+    void idlePairsWakeAfterRestarts() {
+        for (int round = 0; round < ROUNDS; round++) {
+            awaitIdle();
+            FabricNode node = peers.get(round % peers.size());
+            String scenario = switch (round % 3) {
+                case 0 -> "nothing";
+                case 1 -> restartAgent(node);
+                default -> reboot(node);
+            };
+            wake(scenario, allPairs(peers, round % 2 == 1));
+        }
+    }
+
+    private String restartAgent(FabricNode node) {
+        node.kill();
+        relaunch(node);
+        return "kill -9 of the agent on " + node;
+    }
+
+    /** The other ends still have their sessions, which this node loses. */
+    private String reboot(FabricNode node) {
+        node.kill();
+        node.runChecked("ip", "link", "delete", FabricNode.INTERFACE);
+        relaunch(node);
+        await("the sessions of " + node + " to be renewed", () -> {
+            String handshakes = node.run("wg", "show", FabricNode.INTERFACE, "latest-handshakes")
+                    .out();
+            return peers.stream().noneMatch(peer -> handshakes.contains(peer.publicKey() + "\t0"));
+        });
+        awaitIdle();
+        return "a reboot of " + node;
+    }
+
+    private void relaunch(FabricNode node) {
+        node.relaunch();
+        node.awaitReady();
+    }
+
+    @Test
+    @Order(4)
+    void idlePairWakesWhileOneAgentIsStopped() {
+        awaitIdle();
+        b.local().process().destroy();
+        b.machine().awaitExit();
+        wake("a stop of the receiver's agent", List.of(new Trial(a, b)));
+        wake("a stop of the sender's agent", List.of(new Trial(b, cluster.manager())));
+        relaunch(b);
+    }
+
+    @Test
+    @Order(5)
+    void directPairsWakeWithAllManagersDown() {
+        FabricNode newcomer = cluster.addPeer(addHostBehindNat("new", NatRouter.Mapping.INDEPENDENT));
+        awaitNatDetected(newcomer);
+        assertTrue(receivesNetmapUpdate(cluster.peers()));
+        awaitIdle();
+        cluster.managers().forEach(manager -> manager.host().powerOff());
+        // Start from NATs that have forgotten every pair.
+        nats().forEach(NatRouter::forgetConnections);
+
+        List<FabricNode> direct = List.of(a, b, home, office, newcomer);
+        await(
+                "the peers to notice",
+                () -> direct.stream().allMatch(peer -> peer.relayTransports().equals(Set.of("NONE"))));
+        wake("the loss of all managers", allPairs(direct, false));
+        await(
+                "all pairs to go idle",
+                () -> direct.stream().allMatch(peer -> peer.activeConnections().isEmpty()));
+        wake("the loss of all managers", allPairs(direct, true));
+    }
+}
