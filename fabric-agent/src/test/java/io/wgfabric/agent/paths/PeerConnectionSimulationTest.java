@@ -30,7 +30,7 @@ class PeerConnectionSimulationTest {
         Random random = new Random(seed);
         SimulatedTunnel tunnel = new SimulatedTunnel(seed);
         tunnel.directDelay = random.nextInt(80);
-        tunnel.relayDelay = 1 + random.nextInt(120);
+        tunnel.relayDelay = 1L + random.nextInt(120);
         tunnel.a.isBehindNat = network == Network.TWO_NATS;
         tunnel.b.isBehindNat = network == Network.TWO_NATS;
         tunnel.a.acceptsDirect = network != Network.RELAY_ONLY && network != Network.ONE_WAY;
