@@ -101,6 +101,7 @@ public final class PeerConnectionManager implements AutoCloseable {
     private final UdpEventLoop.Timer announcements;
     private final Semaphore holdBudget = new Semaphore(MAX_HELD_PACKETS);
     private final List<Peer> uncommitted = new ArrayList<>();
+    private final long startedAt = UdpEventLoop.nowMillis();
 
     private volatile List<RelayStatus> relayStatus = List.of();
     private Address nextProxyAddress = FIRST_PROXY_ADDRESS;
@@ -271,9 +272,14 @@ public final class PeerConnectionManager implements AutoCloseable {
         slots.values().forEach(slot -> slot.peers().values().forEach(peer -> action.accept(peer.connection)));
     }
 
-    /** Without a relay, no peer can ask this node to open its NAT. It then keeps the NAT open for all of them. */
+    /**
+     * Without a relay, no peer can ask this node to open its NAT or stateful firewall. It then keeps it open for all of
+     * them. A firewall cannot be detected, so a node without a NAT does the same once the relays are overdue.
+     */
     private void announceWithoutRelays() {
-        if (isBehindNat && relays.connected().isEmpty()) {
+        boolean overdue = !relays.status().isEmpty()
+                && UdpEventLoop.nowMillis() - startedAt >= RelayClient.REFRESH_INTERVAL_MILLIS;
+        if ((isBehindNat || overdue) && relays.connected().isEmpty()) {
             announce();
         }
         announcements.schedule(RelayClient.REFRESH_INTERVAL_MILLIS);
