@@ -26,7 +26,7 @@ final class RelaySession {
     private static final int UDP_ATTEMPTS = 3;
 
     /** The attempts while another relay responds over UDP. This one is then more likely busy or down than blocked. */
-    private static final int PATIENT_UDP_ATTEMPTS = 6;
+    private static final int PATIENT_UDP_ATTEMPTS = 16;
 
     /** The delay before an unreachable relay is tried again. It doubles up to the refresh interval. */
     private static final long FIRST_RETRY_MILLIS = 1_000;
@@ -176,7 +176,8 @@ final class RelaySession {
         } else {
             candidates().forEach(candidate -> socket.send(candidate, bytes));
         }
-        timer.schedule(FIRST_TIMEOUT_MILLIS << attempts++);
+        timer.schedule(FIRST_TIMEOUT_MILLIS << Math.min(attempts, UDP_ATTEMPTS - 1));
+        attempts++;
     }
 
     /** IPv4 goes first: it shows the NAT mapping, and leaves room for the frame header in a 1,500-byte packet. */
