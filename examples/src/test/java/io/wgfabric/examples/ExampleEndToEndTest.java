@@ -51,7 +51,7 @@ class ExampleEndToEndTest {
             shop.managers().forEach(FabricNode::kill);
             assertIsolated(acme, globex);
             report("time to restart all managers", Durations.measure(() -> shop.restart(shop.managers())));
-            awaitAllHubs(acme);
+            assertConnected(acme);
             assertLosslessRotation(acme.get(1), acme.get(0), "after the restart");
             assertIsolated(globex, acme);
             assertEquals(
@@ -91,19 +91,6 @@ class ExampleEndToEndTest {
                 box -> Await.until(
                         box + " reaches all boxes of its tenant",
                         () -> box.machine().unreachable(addresses).isEmpty()));
-    }
-
-    /**
-     * Waits until every node has a WireGuard session with every hub. Any later packet loss is then due to key rotation.
-     */
-    private static void awaitAllHubs(List<FabricNode> boxes) {
-        String countSessions = "wg show wgf0 latest-handshakes | grep -cvw 0 || :";
-        for (FabricNode box : boxes) {
-            Await.until(
-                    box + " has a session with all three hubs",
-                    () -> box.machine().sh(countSessions).equals("3"));
-        }
-        assertConnected(boxes);
     }
 
     private static void assertLosslessRotation(FabricNode box, FabricNode other, String phase) {

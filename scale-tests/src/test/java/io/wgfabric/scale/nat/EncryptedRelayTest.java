@@ -83,6 +83,8 @@ final class EncryptedRelayTest extends NamespaceTestBase {
         List<ContinuousPing> pings = new ArrayList<>();
         for (int i = 0; i < peers.size(); i++) {
             for (FabricNode other : peers.subList(i + 1, peers.size())) {
+                // The first packet must arrive too, but may take longer than the continuous ping waits.
+                peers.get(i).runChecked("ping", "-c1", "-W20", other.v4().toString());
                 pings.add(peers.get(i).startPing(other.v4(), PING_INTERVAL));
             }
         }

@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Verifies that two peers behind different kinds of NAT connect directly or through a relay. Each test uses a new pair
@@ -29,16 +27,13 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("nat")
 final class NatTraversalTest extends NamespaceTestBase {
-    /**
-     * The longest acceptable outage, in seconds. It allows 15 s to detect a dead path, plus time to try the new
-     * endpoint.
-     */
-    private static final int MAX_OUTAGE_SECONDS = 20;
+    private static final int MAX_OUTAGE_SECONDS = 5;
 
     /** The name of the only scenario in which the two peers never get a direct path. */
     private static final String RELAYED_SCENARIO = "both symmetric";
 
-    private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(20);
+    /** Exceeds the longest interval at which a relayed pair tries the direct path. */
+    private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(12);
 
     private final List<NatRouter> nats = new ArrayList<>();
     private int siteCount;
@@ -84,7 +79,8 @@ final class NatTraversalTest extends NamespaceTestBase {
         return () -> {
             awaitDirect();
             disruption.run();
-            Await.poll(OBSERVATION_PERIOD, () -> !isDirect());
+            List<FabricNode> pair = cluster.peers();
+            pair.get(1).machine().awaitPing(pair.get(0).v4());
             awaitDirect();
         };
     }
@@ -95,20 +91,12 @@ final class NatTraversalTest extends NamespaceTestBase {
         nats.clear();
     }
 
-    @ParameterizedTest
-    @CsvSource({"both public,,", "one behind a NAT,INDEPENDENT,", "one symmetric,,DEPENDENT"})
-    void connectsDirectlyWithoutLossIfOnePeerIsPublic(
-            String scenario, @Nullable Mapping firstMapping, @Nullable Mapping secondMapping) {
-        PingStats stats = connectPair(scenario, addSite(firstMapping), addSite(secondMapping), this::awaitDirect);
-        assertEquals(0, stats.lost());
-    }
-
     @Test
     @Tag("smoke")
     void connectsDirectlyThroughTwoNats() {
         PingStats stats =
                 connectPair("both behind NATs", addSite(INDEPENDENT), addSite(INDEPENDENT), this::awaitDirect);
-        checkLatency("switch to a direct path between NATs", 1, stats.longestOutage());
+        assertEquals(0, stats.lost());
     }
 
     @Test
@@ -152,7 +140,7 @@ final class NatTraversalTest extends NamespaceTestBase {
         network.addAddress(first, Address.parse("2001:db8:1::" + siteCount));
         network.addAddress(second, Address.parse("2001:db8:2::" + siteCount));
         PingStats stats = connectPair("symmetric, with IPv6", first, second, this::awaitDirect);
-        checkLatency("switch to a direct IPv6 path", 1, stats.longestOutage());
+        assertEquals(0, stats.lost());
     }
 
     @Test

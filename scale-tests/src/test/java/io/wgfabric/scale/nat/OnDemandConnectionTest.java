@@ -9,6 +9,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ParallelTaskRunner;
+import io.wgfabric.simulation.netns.NamespaceTestHost;
 import io.wgfabric.simulation.netns.NatRouter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,6 +45,12 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
     private final FabricNode office = cluster.addPeer(addHostBehindNat("office", NatRouter.Mapping.INDEPENDENT));
     private final FabricNode mobile = cluster.addPeer(addHostBehindNat("mobile", NatRouter.Mapping.DEPENDENT));
     private final List<FabricNode> peers = List.of(a, b, home, office, mobile);
+    private final List<String> managerIds = cluster.managers().stream()
+            .map(manager -> cluster.restClient()
+                    .sendWithRetry("GET", "/v1/nodes/" + manager, null)
+                    .path("id")
+                    .asString())
+            .toList();
 
     private record Trial(FabricNode from, FabricNode to) {}
 
@@ -52,10 +59,22 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
         Stream.of(home, office, mobile).forEach(this::awaitNatDetected);
     }
 
+    /** Managers do not count, because an agent keeps trying the overlay address of one that is down. */
+    private long activePeers(FabricNode node) {
+        return node.activeConnections().keySet().stream()
+                .filter(id -> !managerIds.contains(id))
+                .count();
+    }
+
     private void awaitIdle() {
+        await("all pairs to go idle", () -> cluster.peers().stream().allMatch(peer -> activePeers(peer) == 0));
+    }
+
+    /** An agent reports a connection with a delay, during which the pair would still seem idle. */
+    private void awaitActive(List<FabricNode> nodes) {
         await(
-                "all pairs to go idle",
-                () -> peers.stream().allMatch(peer -> peer.activeConnections().isEmpty()));
+                "the agents to report their connections",
+                () -> nodes.stream().allMatch(node -> activePeers(node) >= nodes.size() - 1));
     }
 
     private static List<Trial> allPairs(List<FabricNode> nodes, boolean reversed) {
@@ -117,6 +136,7 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
         List<Trial> bothWays = Stream.concat(allPairs(peers, false).stream(), allPairs(peers, true).stream())
                 .toList();
         checkLatency("simultaneous first packets", 4, wake("both ends send at once", bothWays));
+        awaitActive(peers);
     }
 
     @Test
@@ -131,6 +151,7 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
                 default -> reboot(node);
             };
             wake(scenario, allPairs(peers, round % 2 == 1));
+            awaitActive(peers);
         }
     }
 
@@ -155,8 +176,9 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
     }
 
     private void relaunch(FabricNode node) {
-        node.relaunch();
-        node.awaitReady();
+        List<Integer> oldPorts = node.agentPorts();
+        node.restart();
+        await("the new agent to configure WireGuard", () -> !node.agentPorts().equals(oldPorts));
     }
 
     @Test
@@ -173,22 +195,25 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
     @Test
     @Order(5)
     void directPairsWakeWithAllManagersDown() {
+        NamespaceTestHost host = addHost("firewalled");
+        host.nft(
+                "table inet guard { chain in { type filter hook input priority 0; iifname eth0 ct state new drop; }; }");
+        FabricNode firewalled = cluster.addPeer(host);
         FabricNode newcomer = cluster.addPeer(addHostBehindNat("new", NatRouter.Mapping.INDEPENDENT));
         awaitNatDetected(newcomer);
         assertTrue(receivesNetmapUpdate(cluster.peers()));
         awaitIdle();
-        cluster.managers().forEach(manager -> manager.host().powerOff());
         // Start from NATs that have forgotten every pair.
         nats().forEach(NatRouter::forgetConnections);
+        cluster.managers().forEach(manager -> manager.host().powerOff());
 
-        List<FabricNode> direct = List.of(a, b, home, office, newcomer);
+        List<FabricNode> direct = List.of(a, b, home, office, newcomer, firewalled);
         await(
                 "the peers to notice",
                 () -> direct.stream().allMatch(peer -> peer.relayTransports().equals(Set.of("NONE"))));
         wake("the loss of all managers", allPairs(direct, false));
-        await(
-                "all pairs to go idle",
-                () -> direct.stream().allMatch(peer -> peer.activeConnections().isEmpty()));
+        awaitActive(direct);
+        awaitIdle();
         wake("the loss of all managers", allPairs(direct, true));
     }
 }

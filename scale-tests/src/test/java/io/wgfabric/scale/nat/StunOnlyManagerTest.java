@@ -10,10 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests NAT traversal when the manager runs without WireGuard. Such a manager can neither observe endpoints nor relay
- * traffic. A peer learns from the manager's STUN server that it is behind a NAT.
- */
+/** Tests NAT traversal when the manager runs without WireGuard, so that only STUN reveals the peers' endpoints. */
 @Tag("nat")
 final class StunOnlyManagerTest extends NamespaceTestBase {
     StunOnlyManagerTest() {

@@ -145,7 +145,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
                     .formatted(probe.from(), probe.address(), probe.port());
             assertEquals(probe.isAllowed(), policyAllows(explainPath), explainPath);
         }
-        assertEnforcedDuringAllEvents("mesh with exit node");
+        assertEnforcedDuringAllEvents("mesh with exit node", false);
     }
 
     @Order(3)
@@ -153,7 +153,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
     void enforcesPolicyThroughRelays() {
         network.backbone().nft(BLOCK_DIRECT_PATHS);
         awaitNoDirectPaths();
-        assertEnforcedDuringAllEvents("relayed");
+        assertEnforcedDuringAllEvents("relayed", true);
     }
 
     @Order(4)
@@ -163,47 +163,56 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
         assertTrue(receivesNetmapUpdate(nodes));
         network.backbone().nft("flush ruleset");
         awaitNoDirectPaths();
-        assertEnforcedDuringAllEvents("hubs");
+        // A hub does not forward to an exit node.
+        probes.removeIf(probe -> probe.to().equals("internet"));
+        assertEnforcedDuringAllEvents("hubs", false);
     }
 
-    /** Waits until all peers are relayed. Drops the internet probes, because exit node traffic cannot be relayed. */
     private void awaitNoDirectPaths() {
-        probes.removeIf(probe -> probe.to().equals("internet"));
         await(
                 "all pairs to leave their direct path",
                 () -> cluster.peers().stream()
                         .noneMatch(peer -> cluster.peers().stream().anyMatch(peer::isDirect)));
     }
 
-    private void assertEnforcedDuringAllEvents(String path) {
+    private void awaitAllowedConnections() {
         await(
                 "all allowed connections to succeed",
                 () -> probes.stream().filter(ConnectionProbe::isAllowed).allMatch(ConnectionProbe::connects));
-        assertEnforcedDuring(path, "steady state", () -> {});
-        assertEnforcedDuring(path, "key rotation on db", () -> cluster.rotateKeys(db));
-        assertEnforcedDuring(path, "firewall reload on all nodes", () -> {
+    }
+
+    /** @param isRelayed whether the path needs the agents, so that only the denied connections are certain without one */
+    private void assertEnforcedDuringAllEvents(String path, boolean isRelayed) {
+        awaitAllowedConnections();
+        assertEnforcedDuring(path, "steady state", probes, () -> {});
+        assertEnforcedDuring(path, "key rotation on db", probes, () -> cluster.rotateKeys(db));
+        assertEnforcedDuring(path, "firewall reload on all nodes", probes, () -> {
             nodes.forEach(node -> node.host().nft("flush ruleset"));
             awaitPacketFilters();
         });
-        assertEnforcedDuring(path, "agent crash on db", db::kill);
-        assertEnforcedDuring(path, "agent restart on db", () -> {
+        List<ConnectionProbe> withoutAgent = probes.stream()
+                .filter(probe -> !isRelayed || !probe.isAllowed())
+                .toList();
+        assertEnforcedDuring(path, "agent crash on db", withoutAgent, db::kill);
+        assertEnforcedDuring(path, "agent restart on db", withoutAgent, () -> {
             db.restart();
             assertTrue(receivesNetmapUpdate(List.of(db)));
+            awaitAllowedConnections();
         });
     }
 
     /**
-     * Asserts that the access policy is enforced while {@code event} runs. Repeats all connection probes until the
+     * Asserts that the access policy is enforced while {@code event} runs. Repeats the selected probes until the
      * event ends.
      */
-    private void assertEnforcedDuring(String path, String eventName, Runnable event) {
+    private void assertEnforcedDuring(String path, String eventName, List<ConnectionProbe> selected, Runnable event) {
         ExecutorService executor = Executors.newCachedThreadPool();
         CompletableFuture<Void> eventFuture = CompletableFuture.runAsync(event, executor);
         List<ConnectionProbe> mismatches = new CopyOnWriteArrayList<>();
         int rounds = 0;
         do {
             rounds++;
-            probes.stream()
+            selected.stream()
                     .map(probe -> CompletableFuture.runAsync(
                             () -> {
                                 if (probe.connects() != probe.isAllowed()) {
@@ -221,8 +230,8 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
         table.addRow(
                 path,
                 eventName,
-                rounds * probes.size(),
-                rounds * probes.stream().filter(ConnectionProbe::isAllowed).count(),
+                rounds * selected.size(),
+                rounds * selected.stream().filter(ConnectionProbe::isAllowed).count(),
                 mismatches.size() - wronglyDenied,
                 wronglyDenied);
         assertEquals(List.of(), mismatches, eventName);

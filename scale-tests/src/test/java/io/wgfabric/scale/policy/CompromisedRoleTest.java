@@ -115,7 +115,9 @@ final class CompromisedRoleTest extends NamespaceTestBase {
         assertFalse(delivers(hub.host(), web.v4()));
 
         hub.runCli("mesh", "set", "--topology", "hub");
-        await("the hub to carry the traffic", () -> !db.isDirect(web) && !web.isDirect(db) && web.reaches(db.v4()));
+        await(
+                "the hub to carry the traffic",
+                () -> db.allowedIps(web).isEmpty() && web.allowedIps(db).isEmpty() && web.reaches(db.v4()));
         countProbes(hub.host(), "forward", "");
         assertTrue(delivers(web.host(), web.v4()));
         assertTrue(hub.host().countedPackets("lab-probes") > 0, "the hub sees the plaintext");
@@ -143,7 +145,9 @@ final class CompromisedRoleTest extends NamespaceTestBase {
         hub.runCli("mesh", "set", "--topology", "mesh");
         await(
                 "direct paths",
-                () -> Stream.of(web, db).allMatch(node -> node.isDirect(attacker) && attacker.isDirect(node)));
+                () -> Stream.of(web, db)
+                        .allMatch(node ->
+                                attacker.reaches(node.v4()) && node.isDirect(attacker) && attacker.isDirect(node)));
         assertFalse(connects(web, attacker));
 
         attacker.kill();

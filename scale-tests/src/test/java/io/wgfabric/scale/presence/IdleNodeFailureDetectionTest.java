@@ -23,7 +23,7 @@ import tools.jackson.databind.JsonNode;
 /** Tests that the failure of an idle node is detected promptly. Idle nodes skip heartbeats and reconcile passes. */
 @Tag("presence")
 final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
-    /** The number of peers in the test cluster. At this size, an idle node runs a full reconcile pass every 15 s. */
+
     private static final int PEERS = 18;
 
     private final List<FabricNode> peers = IntStream.rangeClosed(1, PEERS)

@@ -22,12 +22,6 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
 
     private static final Duration PING_INTERVAL = Duration.ofMillis(50);
 
-    /**
-     * The number of ping replies to wait for before a test starts. An idle agent needs that long to notice the traffic,
-     * because it checks only every 5 s. An idle agent checks only every 5 s.
-     */
-    private static final int WARM_UP_REPLIES = 110;
-
     /** The nftables ruleset that blocks the direct WireGuard path, including established flows. */
     private static final String DROP_RULES = """
             table inet lab-between {
@@ -42,12 +36,7 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
     private final FabricNode b = addPeer("b");
 
     DirectPathFailoverTest() {
-        super(
-                2,
-                "blocked at",
-                "outage (idle: detection time)",
-                "direct path restored after",
-                "pings during switchback");
+        super(2, "blocked at", "outage", "direct path restored after", "pings during switchback");
         installCleartextCounter(network.backbone(), a);
     }
 
@@ -58,7 +47,8 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
             FabricNode blockingNode = round % 2 == 0 ? a : b;
             boolean incoming = round / 2 % 2 == 0;
             ContinuousPing failoverPings = a.startPing(b.v4(), PING_INTERVAL);
-            failoverPings.awaitReplies(WARM_UP_REPLIES);
+            failoverPings.awaitReplies(10);
+            awaitDirect();
             blockDirectPath(blockingNode, incoming);
             failoverPings.awaitReplies(10);
             ContinuousPing recoveryPings = a.startPing(b.v4(), PING_INTERVAL);
@@ -68,33 +58,39 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
             PingStats stats = recoveryPings.stop();
             table.addRow(
                     blockingNode + (incoming ? ", incoming" : ", outgoing"), outages.get(round), recoveryTime, stats);
-            assertTrue(stats.lost() <= 1, "switching back may lose only the packet in flight: " + stats);
+            assertEquals(0, stats.lost(), "packets lost while switching back");
         }
         checkLatency("failover to a relay, median", 3, Durations.median(outages));
-        checkLatency("failover to a relay, worst", 6, Durations.max(outages));
+        checkLatency("failover to a relay, worst", 5, Durations.max(outages));
         assertEquals(0, network.backbone().countedPackets(CLEARTEXT_TABLE));
     }
 
     @Test
-    void idlePairDetectsDeadPath() {
+    void firstPacketIsRelayedIfDirectPathDiedWhileIdle() {
         a.machine().awaitPing(b.v4());
-        for (int round = 0; round < ROUNDS; round++) {
-            FabricNode blockingNode = round % 2 == 0 ? a : b;
-            Duration detectionTime = blockDirectPath(blockingNode, true);
-            table.addRow(blockingNode + ", idle", detectionTime, unblockDirectPath(blockingNode), "-");
-            checkLatency("an idle path is detected as dead", 15, detectionTime);
-        }
+        awaitDirect();
+        await("the pair to go idle", () -> !a.isDirect(b) && !b.isDirect(a));
+        blockDirectPath(b, true);
+
+        assertTrue(a.run("ping", "-c1", "-W20", b.v4().toString()).ok());
+
+        assertEquals(
+                0, a.startPing(b.v4()).measureDuring(() -> unblockDirectPath(b)).lost());
     }
 
-    private Duration blockDirectPath(FabricNode blockingNode, boolean incoming) {
+    private void blockDirectPath(FabricNode blockingNode, boolean incoming) {
         String hook = incoming ? "prerouting" : "output";
         FabricNode other = blockingNode == a ? b : a;
         blockingNode.host().nft(DROP_RULES.formatted(hook, incoming ? "saddr" : "daddr", other.address()));
-        return await("both peers to abandon the blocked direct path", () -> !a.isDirect(b) && !b.isDirect(a));
+        await("both peers to abandon the blocked direct path", () -> !a.isDirect(b) && !b.isDirect(a));
     }
 
     private Duration unblockDirectPath(FabricNode blockingNode) {
         blockingNode.host().nft("delete table inet lab-between");
-        return await("both peers to restore the direct path", () -> a.isDirect(b) && b.isDirect(a));
+        return awaitDirect();
+    }
+
+    private Duration awaitDirect() {
+        return await("both peers to use the direct path", () -> a.isDirect(b) && b.isDirect(a));
     }
 }

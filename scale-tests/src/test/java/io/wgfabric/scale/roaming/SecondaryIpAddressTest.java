@@ -1,7 +1,5 @@
 package io.wgfabric.scale.roaming;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
@@ -33,6 +31,6 @@ final class SecondaryIpAddressTest extends NamespaceTestBase {
 
         table.addRow("first ping reply", client.machine().awaitPing(server.v4()));
 
-        assertTrue(client.isDirect(server), "path must be direct, not relayed through a manager");
+        await("a direct path", () -> client.reaches(server.v4()) && client.isDirect(server));
     }
 }

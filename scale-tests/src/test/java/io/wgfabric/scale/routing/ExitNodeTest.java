@@ -80,8 +80,10 @@ final class ExitNodeTest extends NamespaceTestBase {
         host.nft(LEAK_COUNTERS.formatted(WEB_V6));
     }
 
+    /** Masks the agent's own ports, which change when it restarts. */
     private String routingRules() {
-        return host.sh("for v in 4 6; do ip -$v rule; ip -$v route show table 5182 || :; done");
+        return host.sh("for v in 4 6; do ip -$v rule; ip -$v route show table 5182 || :; done")
+                .replaceAll("sport 6\\d{4}", "sport AGENT");
     }
 
     private Duration awaitInternetReachable() {

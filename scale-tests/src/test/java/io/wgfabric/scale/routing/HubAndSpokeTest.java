@@ -34,8 +34,8 @@ final class HubAndSpokeTest extends NamespaceTestBase {
         boolean direct = topology.equals("mesh");
         await(
                 "the " + topology + " topology to take effect",
-                () -> spoke.isDirect(router) == direct
-                        && router.isDirect(spoke) == direct
+                () -> spoke.allowedIps(router).isEmpty() != direct
+                        && router.allowedIps(spoke).isEmpty() != direct
                         && spoke.reaches(router.v4()));
     }
 
@@ -100,7 +100,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     @Test
     void failsOverToAnotherHubAndBack() {
         FabricNode primaryHub = activeHub().orElseThrow();
-        // Both ends switch hubs after three lost echo requests and 8 s without traffic.
+        // Both ends switch hubs after three lost checks and three lost echo requests.
         PingStats failover = pingDuring("hub disconnected", primaryHub::disconnect);
         checkLatency("hub failover", 20, failover.longestOutage());
         pingDuring("hub reconnected", () -> {

@@ -256,6 +256,15 @@ public final class FabricNode {
                 .collect(Collectors.toSet());
     }
 
+    /** Returns the agent's own UDP ports, which each agent process chooses at random. */
+    public List<Integer> agentPorts() {
+        return pathReport()
+                .path("agentPorts")
+                .valueStream()
+                .map(JsonNode::asInt)
+                .toList();
+    }
+
     private JsonNode pathReport() {
         return Json.mapper()
                 .readTree(machine.readFile(
