@@ -222,6 +222,7 @@ final class PathStateMachine {
         // WireGuard has received a packet without the agent's help, and has moved to its source.
         NetworkPath roamed = new NetworkPath.Direct(counters.endpoint());
         boolean follow = !next.isConnected()
+                || (next.phase() == PathPhase.RELAYED && next.isSuspect())
                 || (next.phase() == PathPhase.DIRECT
                         && !roamed.equals(next.path())
                         && now - next.since() >= SETTLE_MILLIS);

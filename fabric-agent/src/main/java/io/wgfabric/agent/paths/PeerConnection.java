@@ -170,12 +170,18 @@ final class PeerConnection {
             handshakes.cancel();
         }
         wake();
-        NetworkPath path = state.phase() == PathPhase.UNREACHABLE ? unverifiedPath() : state.path();
-        if (path != null) {
-            environment.sendToPeer(path, packet);
-        }
         if (state.phase() == PathPhase.CONNECTING && held.size() < MAX_HELD_PACKETS && holdBudget.tryAcquire()) {
             held.add(ByteBufUtil.getBytes(packet));
+            if (heldSentUnverified > 0) {
+                sendUnverified();
+            }
+            return;
+        }
+        // A packet that cannot be held has nothing to lose on an unverified path.
+        NetworkPath path = state.isConnected() ? state.path() : unverifiedPath();
+        if (path != null) {
+            sendHeldUnverified(path);
+            environment.sendToPeer(path, packet);
         }
     }
 
@@ -310,6 +316,10 @@ final class PeerConnection {
             initiationSentUnverified = initiation;
             environment.sendToPeer(path, Unpooled.wrappedBuffer(initiation.toArray()));
         }
+        sendHeldUnverified(path);
+    }
+
+    private void sendHeldUnverified(NetworkPath path) {
         for (; heldSentUnverified < held.size(); heldSentUnverified++) {
             environment.sendToPeer(path, Unpooled.wrappedBuffer(held.get(heldSentUnverified)));
         }

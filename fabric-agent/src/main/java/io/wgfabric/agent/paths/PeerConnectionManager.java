@@ -409,9 +409,10 @@ public final class PeerConnectionManager implements AutoCloseable {
                 relays.send(relayed.relay(), slot.id(), bits, packet);
             } else {
                 Endpoint endpoint = ((NetworkPath.Direct) path).endpoint();
+                // The peer's firewall must be able to separate checks from WireGuard's packets.
                 slot.port()
                         .prefer(endpoint.equals(replyEndpoint) ? replySocket : null)
-                        .send(endpoint.toSocketAddress(), packet);
+                        .sendUnbatched(endpoint.toSocketAddress(), packet);
             }
         }
 

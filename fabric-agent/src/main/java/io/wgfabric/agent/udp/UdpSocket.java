@@ -152,6 +152,16 @@ public final class UdpSocket implements AutoCloseable {
     }
 
     /**
+     * Sends a copy of the readable bytes outside any batch. A batch stays whole on virtual links, where the receiver's
+     * firewall treats all its datagrams like the first.
+     */
+    public void sendUnbatched(InetSocketAddress destination, ByteBuf datagram) {
+        writeBatch();
+        send(destination, datagram);
+        writeBatch();
+    }
+
+    /**
      * Starts a datagram and returns the buffer to which the caller must write exactly {@code length} bytes. It is sent
      * when the loop has handled its pending input, or dropped if the network cannot keep up.
      */

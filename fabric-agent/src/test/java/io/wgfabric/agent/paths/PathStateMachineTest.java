@@ -92,6 +92,20 @@ class PathStateMachineTest {
     }
 
     @Test
+    void followsDirectPacketsOnlyOnceRelayStopsAnswering() {
+        connect(RELAY);
+        apply(new PathEvent.CountersRead(true, true, ENDPOINT));
+        assertEquals(RELAY, state.path());
+
+        while (!state.isSuspect()) {
+            nextRound();
+        }
+        apply(new PathEvent.CountersRead(true, true, ENDPOINT));
+
+        assertEquals(DIRECT, state.path());
+    }
+
+    @Test
     void followsFailoverOnlyThroughRelay() {
         connect(DIRECT);
         apply(new PathEvent.CheckReceived(new NetworkPath.Direct(Endpoint.parse("203.0.113.1:9")), Purpose.FAILOVER));

@@ -145,6 +145,24 @@ class PeerConnectionSimulationTest {
         assertEquals(61, tunnel.b.received.size());
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 5, 100})
+    void oneWayStreamToIdlePeerWithoutAgentLosesNothing(int intervalMillis) {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        int sent = tunnel.a.send();
+        tunnel.run(30_000);
+        assertEquals(PathPhase.IDLE, tunnel.a.phase());
+        tunnel.b.agentRuns = false;
+
+        for (int elapsed = 0; elapsed < 2_000; elapsed += intervalMillis) {
+            sent = tunnel.a.send();
+            tunnel.run(intervalMillis);
+        }
+        tunnel.run(100);
+
+        assertEquals(sent, tunnel.b.received.size());
+    }
+
     @Test
     void reportsUnreachablePeerAndConnectsOnceItIsBack() {
         SimulatedTunnel tunnel = tunnel(Network.RELAY_ONLY, 1);
