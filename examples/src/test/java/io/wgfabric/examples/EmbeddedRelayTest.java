@@ -1,0 +1,56 @@
+package io.wgfabric.examples;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ContinuousPing;
+import io.wgfabric.simulation.machine.PingStats;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Verifies that an embedded manager relays over TLS, on the application's own HTTPS port. Requires root. */
+@Tag("embedding")
+class EmbeddedRelayTest {
+    /** The replies in 40 s, which exceeds the 30 s after which servlet containers end a request by default. */
+    private static final int REPLIES = 400;
+
+    @ParameterizedTest
+    @ValueSource(classes = {JavalinExample.class, SpringBootExample.class})
+    void boxWithoutUdpIsReachableWithoutLoss(Class<?> application) {
+        try (FabricCluster shop = ExampleApplicationDriver.start(
+                FabricCluster.of(1, 0).withRoutedNetwork(), application, self -> List.of())) {
+            JoinToken token = new JoinToken("acme", ExampleApplicationDriver.sell(shop.manager(), "acme", "first", 2));
+            FabricNode open = shop.addPeer(token, List.of());
+            FabricNode blocked = shop.createNode(NodeRole.PEER);
+            blocked.host().nft("""
+                    table inet lab-no-udp {
+                        chain out { type filter hook postrouting priority filter; oifname "eth0" meta l4proto udp drop; }
+                        chain in { type filter hook prerouting priority filter; iifname "eth0" meta l4proto udp drop; }
+                    }
+                    """);
+            blocked.launch(token);
+            blocked.awaitReady();
+            open.machine().awaitPing(blocked.v4());
+
+            String oldKey = blocked.publicKey();
+            ContinuousPing pings = open.startPing(blocked.v4(), Duration.ofMillis(100));
+            PingStats stats = pings.measureDuring(() -> {
+                blocked.runCli("peer", "rotate");
+                Await.until("a new key", () -> !blocked.publicKey().equals(oldKey));
+                pings.awaitReplies(REPLIES);
+            });
+
+            assertEquals(0, stats.lost());
+            assertEquals(Set.of("TLS"), blocked.relayTransports());
+            assertEquals(Set.of("UDP"), open.relayTransports());
+        }
+    }
+}
