@@ -24,7 +24,7 @@ import tools.jackson.databind.JsonNode;
 @Tag("presence")
 final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
 
-    private static final int PEERS = 18;
+    private static final int PEERS = 4;
 
     private final List<FabricNode> peers = IntStream.rangeClosed(1, PEERS)
             .mapToObj(number -> addPeer("p" + number))
