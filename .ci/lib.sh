@@ -75,9 +75,9 @@ discard_results() {
   for stage; do rm -f "$results/$stage.result"; done
 }
 
-# Repeats Surefire's list of failed tests, so that the end of the output names them.
+# Repeats Surefire's list of failed tests and the compiler's errors, so that the end of the output names them.
 summarize_failures() {
-  grep -hs '^\[ERROR\]   [A-Z]' "$results/$1.log" | head -n 10 | cut -c 1-300 | sed "s/^\[ERROR\]  /$1:/" || :
+  grep -hsE '^\[ERROR\]   [A-Z]|^\[(ERROR|WARNING)\] /.*\.java:|^\[ERROR\] Failed to execute' "$results/$1.log" | head -n 10 | cut -c 1-300 | sed "s/^\[ERROR\]  /$1:/" || :
 }
 
 # report STAGE…: prints the table of results. Fails unless every stage has passed.
