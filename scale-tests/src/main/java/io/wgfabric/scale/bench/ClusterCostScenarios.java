@@ -120,7 +120,7 @@ final class ClusterCostScenarios {
         });
     }
 
-    /** Returns the seconds from starting {@code fabric policy set} until the last peer has installed the policy. */
+    /** Returns the seconds from submitting a policy until the last peer has installed it. */
     private static double measurePolicy(FabricCluster cluster) {
         Map<FabricNode, String> timeFiles = new LinkedHashMap<>();
         for (FabricNode peer : cluster.peers()) {
@@ -128,16 +128,14 @@ final class ClusterCostScenarios {
             peer.machine().sh(POLICY_MONITOR, file, POLICY_PORT);
             timeFiles.put(peer, file);
         }
-        FabricNode manager = cluster.manager();
-        String policyFile = manager.machine().newTempPath() + ".yaml";
-        String policy = "rules: [{from: [\"role:peer\"], to: [\"*\"], ports: [icmp, tcp/" + POLICY_PORT + "]}]";
-        manager.machine().sh("echo \"$1\" >$2", policy, policyFile);
+        var rule = Map.of(
+                "from", List.of("role:peer"), "to", List.of("*"), "ports", List.of("icmp", "tcp/" + POLICY_PORT));
         // Nothing shows when nft has subscribed to events.
         Await.sleep(Duration.ofSeconds(2));
 
         double start = Double.parseDouble(
                 TestFileUtils.read(Path.of("/proc/uptime"), 0).split(" ", -1)[0]);
-        manager.runCli("policy", "set", policyFile);
+        cluster.restClient().sendWithRetry("PUT", "/v1/policy", Map.of("rules", List.of(rule)));
         double last = start;
         for (Map.Entry<FabricNode, String> entry : timeFiles.entrySet()) {
             String script = "for i in $2; do [ -s $1 ] && break; sleep 1; done; cat $1";
