@@ -10,10 +10,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,12 +25,12 @@ import org.jspecify.annotations.Nullable;
  * attention. A full pass runs after a change that other peers depend on, or when the system reports an external change.
  *
  * <p>A resync runs every {@link ReconcileScheduler#RESYNC_INTERVAL} regardless. It is a full pass if there is traffic, a
- * connection or a changed setting. An idle node only reads its interface counters, and runs a full pass once a minute.
+ * connection or a changed setting. An idle node only reads its counters, and runs a full pass every five minutes.
  *
  * <p>Confined to the reconcile thread, except for {@link #requestFullPass}. Times are monotonic nanoseconds.
  */
 final class ChangedPeerTracker {
-    private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofMinutes(5);
 
     private final AtomicBoolean fullPassRequested = new AtomicBoolean();
     private final Supplier<Optional<ActivityCounters>> counterSource;
@@ -54,9 +56,10 @@ final class ChangedPeerTracker {
      * @param evaluated the nodes whose paths are evaluated: those that have changed or are unsettled
      * @param reconciled the plain peers among them, whose entries are reconciled
      * @param removed the members that were replaced or removed since the last pass
+     * @param affectsHost whether the packet filter or the DNS names may have changed
      * @param idle whether the netmap is unchanged and no path needs attention
      */
-    record PeerSubset(Netmap evaluated, Netmap reconciled, List<Member> removed, boolean idle) {
+    record PeerSubset(Netmap evaluated, Netmap reconciled, List<Member> removed, boolean affectsHost, boolean idle) {
         Set<PublicKey> keys(Netmap netmap) {
             Set<PublicKey> keys = new HashSet<>();
             netmap.members().forEach(member -> keys.add(member.keys().main()));
@@ -112,12 +115,18 @@ final class ChangedPeerTracker {
      */
     @SuppressWarnings("ReferenceEquality")
     private static @Nullable PeerSubset subset(Netmap before, Netmap current, Member self, Set<NodeId> selected) {
-        if (self.isGateway() || !before.header().equals(current.header())) {
+        if (self.isGateway()) {
             return null;
         }
         if (before == current && selected.isEmpty()) {
             Netmap empty = current.header();
-            return new PeerSubset(empty, empty, List.of(), true);
+            return new PeerSubset(empty, empty, List.of(), false, true);
+        }
+        // On a plain peer, only the packet filter depends on the policy.
+        boolean policyChanged = !Objects.equals(before.rules(), current.rules());
+        if (!before.headerWithoutRules().equals(current.headerWithoutRules())
+                || (policyChanged && !self.isPlainPeer())) {
+            return null;
         }
         List<Member> removed = new ArrayList<>();
         List<Member> changed = new ArrayList<>();
@@ -127,8 +136,15 @@ final class ChangedPeerTracker {
         }
         changed.forEach(member -> selected.add(member.id()));
         Netmap evaluated = current.filterMembers(member -> selected.contains(member.id()));
+        boolean onlyKeysChanged = removed.size() == changed.size()
+                && IntStream.range(0, changed.size())
+                        .allMatch(i -> changed.get(i).equalsIgnoringKeys(removed.get(i)));
         return new PeerSubset(
-                evaluated, evaluated.filterMembers(member -> !affectsOthers(member, self)), removed, false);
+                evaluated,
+                evaluated.filterMembers(member -> !affectsOthers(member, self)),
+                removed,
+                policyChanged || !onlyKeysChanged,
+                false);
     }
 
     private static boolean affectsOthers(Member member, Member self) {

@@ -101,7 +101,10 @@ public final class HostSettingsStore {
     /** Stores why this node is quarantined, or deletes the record if the reason is null. */
     void saveQuarantineReason(@Nullable String reason) throws IOException {
         if (reason == null) {
-            directory.delete(NodeDataFileName.QUARANTINE);
+            // Every reconcile pass gets here, and deleting a missing file costs an exception.
+            if (directory.resolve(NodeDataFileName.QUARANTINE).toFile().exists()) {
+                directory.delete(NodeDataFileName.QUARANTINE);
+            }
         } else if (!reason.equals(quarantineReason().orElse(null))) {
             directory.write(NodeDataFileName.QUARANTINE, new QuarantineState(reason));
         }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,7 @@ final class PathCoordinator implements PeerConnectionManager.Listener {
     private final PathSelector selector;
     private final Set<NodeId> changed = ConcurrentHashMap.newKeySet();
 
+    private final AtomicBoolean relayChanged = new AtomicBoolean();
     private volatile Runnable fullPass = () -> {};
     private volatile Runnable relayListener = () -> {};
     private volatile @Nullable PeerConnectionManager connections;
@@ -144,6 +146,13 @@ final class PathCoordinator implements PeerConnectionManager.Listener {
         return report;
     }
 
+    /** Stores the report if a relay's status has changed. Nothing else can change on an idle node. */
+    void reportRelayChange(Instant now) {
+        if (relayChanged.getAndSet(false)) {
+            var unused = report(now);
+        }
+    }
+
     void onAddressChange() {
         ifConnected(PeerConnectionManager::onAddressChange);
     }
@@ -202,7 +211,7 @@ final class PathCoordinator implements PeerConnectionManager.Listener {
 
     @Override
     public void onRelayChange() {
-        // The next pass stores the report.
+        relayChanged.set(true);
         scheduler.wakeSoon();
         relayListener.run();
     }

@@ -2,6 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.ChangedPeerTracker.PeerSubset;
 import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.dns.DnsConfigurator;
 import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.agent.firewall.PacketFilterStatus;
 import io.wgfabric.agent.metrics.PeerStats;
@@ -151,7 +152,7 @@ final class ReconcileLoop {
         this.clock = clock;
         scope = new ChangedPeerTracker(() -> tunnel.counters()
                 .map(packets -> new ChangedPeerTracker.ActivityCounters(
-                        packets, store.hostSettings().settingsVersion())));
+                        packets, store.hostSettings().settingsVersion() + DnsConfigurator.resolverVersion())));
         this.coordinator = coordinator;
         paths = coordinator.selector();
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
@@ -207,7 +208,9 @@ final class ReconcileLoop {
             PeerSubset subset =
                     scope.next(netmap, self, coordinator.takeUnsettled(netmap), paths.isIdle(), clock.nanoTime());
             if (subset != null && subset.idle()) {
-                var unused = coordinator.report(clock.instant());
+                coordinator.reportRelayChange(clock.instant());
+                // Another program may have rewritten the hosts file.
+                host.updateNames(netmap);
                 scope.markConverged(netmap);
                 return scope.untilResync(clock.nanoTime());
             }
@@ -336,7 +339,7 @@ final class ReconcileLoop {
 
     /**
      * Applies the planned network changes to this host. <strong>Security depends on this order.</strong> An incremental
-     * pass runs only steps 2 and 4, and then updates DNS.
+     * pass runs only steps 2 and 4, and then updates DNS. If only keys or paths have changed, it runs only step 4.
      *
      * <ol>
      *   <li>Remove the devices that are no longer allowed, while the packet filter still has rules for them.
@@ -361,6 +364,12 @@ final class ReconcileLoop {
                 scheduler.markUrgent();
             }
             gateway.removeStalePeers(netmap, self);
+        }
+        PeerSubset subset = pass.subset();
+        if (subset != null && !subset.affectsHost()) {
+            tunnel.apply(plan.changes());
+            paths.commit();
+            return true;
         }
         PacketFilterStatus filter = host.applyPacketFilter(netmap, self);
         reporter.setFilterStatus(filter);

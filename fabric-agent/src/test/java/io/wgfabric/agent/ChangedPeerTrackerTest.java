@@ -1,6 +1,7 @@
 package io.wgfabric.agent;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,6 +18,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.nio.ByteBuffer;
@@ -43,6 +45,7 @@ class ChangedPeerTrackerTest {
     private final Member self = member(5, null);
     private final List<Member> members = new ArrayList<>();
     private int mtu = 1420;
+    private @Nullable List<AccessRule> rules;
     private long now;
 
     private static Member member(int number, @Nullable List<Prefix> routes) {
@@ -72,7 +75,20 @@ class ChangedPeerTrackerTest {
     /** Simulates a successful reconcile pass. Returns the peers that the pass covered. */
     private @Nullable PeerSubset next(NodeId... unstable) {
         members.sort(Comparator.comparing(Member::id));
-        Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);
+        Netmap netmap = new Netmap(
+                ClusterId.of(1),
+                1,
+                new Revision(1),
+                mtu,
+                List.of(),
+                members,
+                null,
+                null,
+                null,
+                null,
+                rules,
+                null,
+                null);
         PeerSubset subset = scope.next(netmap, self, Set.of(unstable), true, now);
         scope.markConverged(netmap);
         return subset;
@@ -89,6 +105,45 @@ class ChangedPeerTrackerTest {
 
         assertEquals(List.of(newPeer), subset.reconciled().members());
         assertEquals(1, subset.keys(subset.evaluated()).size());
+    }
+
+    @Test
+    void policyChangeUpdatesHostWithoutReadingPeers() {
+        convergeWith(100);
+        rules = List.of();
+
+        PeerSubset subset = Objects.requireNonNull(next());
+
+        assertTrue(subset.affectsHost());
+        assertEquals(List.of(), subset.evaluated().members());
+    }
+
+    @Test
+    void newKeysDoNotAffectHostButNewAddressesDo() {
+        convergeWith(100);
+        Member old = member(50, null);
+        Member other = member(200, null);
+
+        replace(old, old.addresses(), other.keys());
+        assertFalse(Objects.requireNonNull(next()).affectsHost());
+        replace(old, other.addresses(), old.keys());
+        assertTrue(Objects.requireNonNull(next()).affectsHost());
+    }
+
+    private void replace(Member old, List<Address> addresses, NodePublicKeys keys) {
+        members.removeIf(member -> member.id().equals(old.id()));
+        members.add(new Member(
+                old.id(),
+                old.name(),
+                old.role(),
+                addresses,
+                keys,
+                old.endpoints(),
+                old.joined(),
+                null,
+                null,
+                null,
+                null));
     }
 
     @Test
@@ -180,10 +235,10 @@ class ChangedPeerTrackerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {10, 100, 1_000})
-    void idleMeshIsReadOnceAMinute(int size) {
+    void idleMeshIsReadOnceInFiveMinutes(int size) {
         Netmap netmap = idleMeshOf(size);
         int reads = 0;
-        for (int round = 1; round <= 12; round++) {
+        for (int round = 1; round <= 60; round++) {
             PeerSubset subset = resync(netmap);
             reads += subset == null || !subset.idle() ? 1 : 0;
         }

@@ -127,12 +127,12 @@ class ReconcileLoopTest {
     }
 
     @Test
-    void idlePassChangesNothing() throws InterruptedException {
+    void idlePassOnlyChecksHostsFile() throws InterruptedException {
         converge();
         ObservedWireGuardState before = wireGuard.read();
         Duration convergedAt = elapsed;
 
-        assertEquals(List.of(), runPass());
+        assertEquals(List.of("names"), runPass());
         assertEquals(ReconcileScheduler.RESYNC_INTERVAL, elapsed.minus(convergedAt));
         assertEquals(List.of("packet filter", "leak guard", "routes", "forwarding"), runPass(), "periodic resync");
         assertEquals(before, wireGuard.read());

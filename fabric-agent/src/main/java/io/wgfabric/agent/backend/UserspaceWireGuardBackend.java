@@ -62,6 +62,9 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     /** A cache of each interface's private key. It avoids deriving the public key, the main cost of a read. */
     private final Map<String, PrivateKey> keyCache = new ConcurrentHashMap<>();
 
+    /** The cached result of {@link #description}; null after an interface was created. */
+    private volatile @Nullable String description;
+
     UserspaceWireGuardBackend(
             InterfaceNames names,
             Set<PublicKey> ownKeys,
@@ -164,6 +167,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         } catch (IOException e) {
             // The version is informational only.
         }
+        description = null;
         awaitReady(name);
     }
 
@@ -289,8 +293,13 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
 
     @Override
     public String description() {
+        String known = description;
         try {
-            return implementation + Files.readString(versionFile(mainInterface));
+            if (known == null) {
+                known = implementation + Files.readString(versionFile(mainInterface));
+                description = known;
+            }
+            return known;
         } catch (IOException e) {
             return implementation;
         }

@@ -76,6 +76,11 @@ public final class DnsConfigurator {
         names = new HostNamePublisher(new HostsFile(HostsFile.DEFAULT_PATH, interfaceName, !managesHostDns));
     }
 
+    /** Returns a number that changes when a program writes the resolver configuration. */
+    public static long resolverVersion() {
+        return SystemDnsService.RESOLV_CONF.toFile().lastModified();
+    }
+
     /**
      * Removes overlay names that an earlier agent left in the hosts file. A manager needs this for its underlay
      * addresses, which it resolves before its agent starts.

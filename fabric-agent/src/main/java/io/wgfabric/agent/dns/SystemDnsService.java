@@ -26,7 +26,7 @@ enum SystemDnsService {
      */
     NONE;
 
-    private static final Path RESOLV_CONF = Path.of("/etc/resolv.conf");
+    static final Path RESOLV_CONF = Path.of("/etc/resolv.conf");
     private static final ProcessRunner RUNNER = new ProcessRunner(List.of());
 
     /** Returns the contents of resolv.conf(5), or an empty string if it cannot be read. */

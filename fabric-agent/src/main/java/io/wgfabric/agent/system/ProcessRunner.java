@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -180,8 +179,11 @@ public final class ProcessRunner {
 
     /** Kills the process after the timeout, even if the calling thread is blocked writing to it. */
     private static CompletableFuture<?> startWatchdog(Process process) {
-        Executor delayed = CompletableFuture.delayedExecutor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        return CompletableFuture.runAsync(process::destroyForcibly, delayed);
+        // Cancelling this future also cancels its timer.
+        CompletableFuture<?> timeout =
+                new CompletableFuture<>().completeOnTimeout(process, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        var unused = timeout.thenRun(process::destroyForcibly);
+        return timeout;
     }
 
     private static void writeInput(Process process, byte[] input) {

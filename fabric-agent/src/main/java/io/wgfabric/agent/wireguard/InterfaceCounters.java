@@ -12,7 +12,7 @@ public record InterfaceCounters(long received, long sent, long bytes) {
     /** The interface counters of this process's network namespace. {@code /sys} may show another namespace. */
     private static final String PROC_NET_DEV = "/proc/self/net/dev";
 
-    /** The number of columns per direction in {@code /proc/net/dev}. The first two are bytes and packets. */
+    /** The number of columns per direction in {@code /proc/net/dev}. They begin with bytes, packets and errors. */
     private static final int COLUMNS = 8;
 
     /** Returns the counters of an interface, or empty if it does not exist or they cannot be read. */
@@ -31,10 +31,12 @@ public record InterfaceCounters(long received, long sent, long bytes) {
             return Optional.empty();
         }
         StringTokenizer tokens = new StringTokenizer(text.substring(offset + name.length() + 2));
-        long[] numbers = new long[COLUMNS + 2];
+        long[] numbers = new long[COLUMNS + 3];
         for (int i = 0; i < numbers.length; i++) {
             numbers[i] = Long.parseLong(tokens.nextToken());
         }
-        return Optional.of(new InterfaceCounters(numbers[1], numbers[COLUMNS + 1], numbers[0] + numbers[COLUMNS]));
+        // Kernel WireGuard counts a packet for which it has no peer only as an error.
+        long sent = numbers[COLUMNS + 1] + numbers[COLUMNS + 2];
+        return Optional.of(new InterfaceCounters(numbers[1], sent, numbers[0] + numbers[COLUMNS]));
     }
 }

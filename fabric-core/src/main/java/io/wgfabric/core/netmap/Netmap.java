@@ -388,6 +388,24 @@ public record Netmap(
             return rotation != null && rotation.usesSpare();
         }
 
+        /** Returns whether another member equals this one, apart from its keys and the state of their rotation. */
+        public boolean equalsIgnoringKeys(Member other) {
+            return other.equals(new Member(
+                    id,
+                    name,
+                    role,
+                    addresses,
+                    other.keys,
+                    endpoints,
+                    joined,
+                    api,
+                    other.rotation,
+                    hub,
+                    routes,
+                    tags,
+                    gateway));
+        }
+
         /** Returns whether this member's key rotation waits for its peers to move to another interface. */
         public boolean isMoving() {
             return rotation != null
@@ -476,6 +494,24 @@ public record Netmap(
     /** Returns a copy of this netmap without the members and revision. What remains rarely changes. */
     public Netmap header() {
         return with(Revision.ZERO, List.of());
+    }
+
+    /** Returns the {@link #header} without the access policy. */
+    public Netmap headerWithoutRules() {
+        return new Netmap(
+                cluster,
+                epoch,
+                Revision.ZERO,
+                mtu,
+                pools,
+                List.of(),
+                oldestSigner,
+                authorities,
+                topology,
+                spoke,
+                null,
+                dns,
+                gateways);
     }
 
     /**
