@@ -59,7 +59,7 @@
   </dependencies>
 
   <profiles>
-    <!-- The native crypto provider for managers, on supported platforms (NativeCryptoInstaller). -->
+    <!-- The native crypto provider, on supported platforms (NativeCryptoInstaller). -->
     <profile>
       <id>native-crypto-x86</id>
       <activation>

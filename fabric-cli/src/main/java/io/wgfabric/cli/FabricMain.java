@@ -4,6 +4,7 @@ import static io.wgfabric.cli.LocalCliSocketConnection.SEPARATOR;
 import static io.wgfabric.cli.LocalCliSocketConnection.buildId;
 
 import io.wgfabric.agent.StartupClassPreloader;
+import io.wgfabric.agent.system.NativeCryptoInstaller;
 import io.wgfabric.cli.LocalCliSocketConnection.Frame;
 import io.wgfabric.cli.LocalCliSocketConnection.FrameType;
 import io.wgfabric.cli.output.Terminal;
@@ -61,6 +62,7 @@ public final class FabricMain {
     private static int runAgent(String[] arguments) {
         TlsContexts.restrictToP256();
         new StartupClassPreloader(arguments[1].equals("join")).start();
+        NativeCryptoInstaller.allowOnDemand();
         Optional<AgentCommand> command =
                 AgentCommand.tryParse(List.of(arguments).subList(1, arguments.length), System.getenv());
         return command.isPresent() ? command.get().run("fabric peer " + arguments[1]) : NOT_HANDLED;

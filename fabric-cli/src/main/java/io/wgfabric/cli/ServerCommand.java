@@ -1,5 +1,6 @@
 package io.wgfabric.cli;
 
+import io.wgfabric.agent.system.NativeCryptoInstaller;
 import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.ClusterLimits;
@@ -26,7 +27,6 @@ import io.wgfabric.manager.server.InProcessAgentLauncher;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.manager.server.ManagerDependencies;
 import io.wgfabric.manager.server.ManagerServer;
-import io.wgfabric.manager.server.NativeCryptoInstaller;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;

@@ -6,6 +6,7 @@ import io.wgfabric.core.wire.Heartbeat;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -413,23 +414,21 @@ public final class ControlPlaneClient {
     }
 
     /**
-     * Sends binary content to one manager, without retrying. May block while it resolves the manager's name.
-     *
-     * @param timeout the time limit for the response headers
+     * Starts a binary request to one manager, without retries or a time limit. It uses HTTP/1.1 and thus a connection of
+     * its own, so that bulk data cannot delay other requests. May block while it resolves the manager's name.
      */
-    public <T> CompletableFuture<HttpResponse<T>> sendAsync(
+    public <T> CompletableFuture<HttpResponse<T>> stream(
             String manager,
             String method,
             String path,
-            byte[] body,
-            HttpResponse.BodyHandler<T> handler,
-            Duration timeout) {
+            HttpRequest.BodyPublisher body,
+            HttpResponse.BodyHandler<T> handler) {
         HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + manager + path))
-                .timeout(timeout)
+                .version(HttpClient.Version.HTTP_1_1)
                 .header("Content-Type", "application/octet-stream")
-                .method(method, BodyPublishers.ofByteArray(body))
+                .method(method, body)
                 .build();
-        return clients.get(isSlow()).sendAsync(request, handler);
+        return clients.get(true).sendAsync(request, handler);
     }
 
     /** Moves the manager that last streamed netmaps to the end of the failover order. */

@@ -33,6 +33,7 @@ public final class StunMessage {
 
     // Message types (RFC 8489 section 5).
     public static final int REQUEST = 0x0001;
+    public static final int INDICATION = 0x0011;
     public static final int SUCCESS = 0x0101;
     public static final int ERROR = 0x0111;
 
@@ -270,7 +271,7 @@ public final class StunMessage {
             return add(MESSAGE_INTEGRITY_SHA256, hmac(key, input)).build(false);
         }
 
-        byte[] build(boolean withFingerprint) {
+        public byte[] build(boolean withFingerprint) {
             if (withFingerprint) {
                 add(FINGERPRINT, fingerprint(prefix(message.array(), message.position(), Integer.BYTES)));
             }

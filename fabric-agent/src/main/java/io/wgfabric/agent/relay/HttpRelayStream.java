@@ -4,17 +4,24 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.system.NativeCryptoInstaller;
 import io.wgfabric.agent.udp.UdpEventLoop;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.InterfaceSlot;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.http.HttpRequest.BodyPublisher;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -24,25 +31,27 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exchanges frames with a relay over HTTPS. It receives them in one long response, and sends them in batches, one per
- * request. That needs no more of a proxy or of an embedding application's server than the rest of the API does.
- * Confined to the event loop.
+ * Exchanges frames with a relay over HTTPS. It receives them in one long response, and sends them in the body of a
+ * request that lasts as long as there is traffic. Neither a proxy nor an embedding application's server has to support
+ * more than HTTP/1.1. Confined to the event loop.
  */
 final class HttpRelayStream {
     private static final Logger LOGGER = System.getLogger(HttpRelayStream.class.getName());
 
-    private static final String PATH = "/v1/relay/frames";
+    /** The size at which queued frames are cut into a chunk of the request body. */
+    private static final int CHUNK_BYTES = 60 << 10;
 
-    /** The managers' limit on the size of a request body. */
-    private static final int MAX_BATCH_BYTES = 64 << 10;
+    /** The most chunks that wait for the connection. Further frames are dropped, as by a congested link. */
+    private static final int MAX_QUEUED_CHUNKS = 16;
 
-    private static final int MAX_REQUESTS_IN_FLIGHT = 8;
+    /** The most TLS records that wait for the event loop. */
+    private static final int READ_AHEAD = 16;
 
-    /** The most batches that wait for a request. Further frames are dropped, as by a congested link. */
-    private static final int MAX_QUEUED_BATCHES = 8;
+    /** A request ends after one to two such periods without a frame, well before a server's read timeout. */
+    private static final long UPLOAD_IDLE_MILLIS = 4_000;
 
-    /** How long a batch waits for more frames while another request is in flight. */
-    private static final long BATCH_DELAY_MILLIS = 5;
+    /** The traffic after which native encryption is worth its memory and a second pair of connections. */
+    private static final long NATIVE_CRYPTO_AFTER_BYTES = 256 << 10;
 
     /** How long the relay may take to respond to a request or to return a ping. */
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
@@ -56,14 +65,15 @@ final class HttpRelayStream {
         void onEnd();
     }
 
+    private final long self;
     private final ControlPlaneClient client;
     private final String manager;
     private final UdpEventLoop loop;
     private final Listener listener;
-    private final UdpEventLoop.Timer batchTimer;
-    private final UdpEventLoop.Timer pingTimer;
+    private final UdpEventLoop.Timer idleTimer;
+    private final UdpEventLoop.Timer responseTimer;
 
-    /** Starts the requests, which resolves names and encrypts on the calling thread. */
+    /** Starts the requests, which resolves names on the calling thread. */
     private final ThreadPoolExecutor requests =
             new ThreadPoolExecutor(0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
                 Thread thread = new Thread(task, "fabric-relay-https");
@@ -71,99 +81,145 @@ final class HttpRelayStream {
                 return thread;
             });
 
-    private final Deque<byte[]> queued = new ArrayDeque<>();
-    private final ByteBuf batch = Unpooled.buffer(0, MAX_BATCH_BYTES);
-    private final ByteBuf received = Unpooled.buffer(0);
-    private Flow.@Nullable Subscription subscription;
-    private int inFlight;
-    private boolean awaitsPing;
+    private final Set<CompletableFuture<?>> exchanges = new HashSet<>();
+    private final Deque<ByteBuffer> queued = new ArrayDeque<>();
+    private final ByteBuf chunk = Unpooled.buffer(0);
+    private @Nullable Download download;
+    private @Nullable Upload upload;
+    private long transferredBytes;
+    private boolean awaitsResponse;
     private boolean closed;
 
-    HttpRelayStream(ControlPlaneClient client, String manager, UdpEventLoop loop, Listener listener) {
+    HttpRelayStream(NodeId self, ControlPlaneClient client, String manager, UdpEventLoop loop, Listener listener) {
+        this.self = RelayFrame.bits(self);
         this.client = client;
         this.manager = manager;
         this.loop = loop;
         this.listener = listener;
-        batchTimer = loop.newTimer(this::flush);
-        pingTimer = loop.newTimer(() -> end("no response"));
+        idleTimer = loop.newTimer(() -> Optional.ofNullable(upload).ifPresent(Upload::finishIfIdle));
+        responseTimer = loop.newTimer(() -> end("no response"));
     }
 
+    /** Starts to receive. The relay ends an earlier response of this node after its last frames. */
     void open() {
+        Download started = new Download();
+        download = started;
+        startTimeout();
         HttpResponse.BodyHandler<@Nullable Void> handler = response -> response.statusCode() == 200
-                ? HttpResponse.BodySubscribers.fromSubscriber(new FrameReader())
+                ? HttpResponse.BodySubscribers.fromSubscriber(started)
                 : HttpResponse.BodySubscribers.discarding();
-        request("GET", new byte[0], handler, outcome -> end(outcome.isEmpty() ? "ended by the manager" : outcome));
+        request("GET", BodyPublishers.noBody(), handler, outcome -> {
+            if (started.equals(download)) {
+                end(outcome);
+            }
+        });
     }
 
-    /** Sends a frame to this node itself, and ends the stream if nothing arrives. This also refreshes the session. */
-    void ping(long self) {
-        if (!awaitsPing) {
-            awaitsPing = true;
-            pingTimer.schedule(TIMEOUT.toMillis());
+    /** Sends a frame to this node itself, and ends the stream if it does not return. This also refreshes the session. */
+    void ping() {
+        startTimeout();
+        // The ping bypasses the queue's limit, so that congestion does not drop it.
+        enqueue(InterfaceSlot.MAIN, self, Unpooled.wrappedBuffer(new byte[1]));
+    }
+
+    private void startTimeout() {
+        if (!awaitsResponse) {
+            awaitsResponse = true;
+            responseTimer.schedule(TIMEOUT.toMillis());
         }
-        send(InterfaceSlot.MAIN, self, Unpooled.wrappedBuffer(new byte[1]));
     }
 
     void send(InterfaceSlot slot, long destination, ByteBuf packet) {
-        if (batch.maxWritableBytes() < RelayFrame.LENGTH_BYTES + RelayFrame.size(packet)) {
-            flush();
+        if (queued.size() < MAX_QUEUED_CHUNKS) {
+            enqueue(slot, destination, packet);
         }
-        if (batch.maxWritableBytes() < RelayFrame.LENGTH_BYTES + RelayFrame.size(packet)) {
-            return;
+    }
+
+    private void enqueue(InterfaceSlot slot, long destination, ByteBuf packet) {
+        if (!hasQueuedFrames()) {
+            // Flush after the loop has handled its pending input, so that a burst becomes one write.
+            loop.execute(this::flush);
         }
-        if (!batch.isReadable()) {
-            batchTimer.schedule(inFlight == 0 ? 0 : BATCH_DELAY_MILLIS);
+        RelayFrame.writeDelimited(chunk, slot, destination, packet);
+        if (chunk.isReadable(CHUNK_BYTES)) {
+            queued.add(takeChunk());
         }
-        RelayFrame.writeDelimited(batch, slot, destination, packet);
+    }
+
+    private boolean hasQueuedFrames() {
+        return chunk.isReadable() || !queued.isEmpty();
+    }
+
+    private ByteBuffer takeChunk() {
+        ByteBuffer bytes = ByteBuffer.wrap(ByteBufUtil.getBytes(chunk));
+        chunk.clear();
+        return bytes;
     }
 
     private void flush() {
-        boolean isFull = batch.maxWritableBytes() < RelayFrame.MAX_PAYLOAD_BYTES;
-        boolean hasRoom = inFlight < MAX_REQUESTS_IN_FLIGHT || (isFull && queued.size() < MAX_QUEUED_BATCHES);
-        if (batch.isReadable() && hasRoom) {
-            queued.add(ByteBufUtil.getBytes(batch));
-            batch.clear();
-        }
-        while (inFlight < MAX_REQUESTS_IN_FLIGHT && !queued.isEmpty()) {
-            inFlight++;
-            request("POST", queued.remove(), HttpResponse.BodyHandlers.discarding(), this::onBatchSent);
+        if (upload != null) {
+            upload.writeQueued();
+        } else if (hasQueuedFrames() && !closed) {
+            upload = new Upload();
+            request(
+                    "POST",
+                    BodyPublishers.fromPublisher(upload),
+                    HttpResponse.BodyHandlers.discarding(),
+                    this::onUploadEnded);
         }
     }
 
-    /** A lost batch is packet loss. Only a missing ping ends the stream. */
-    private void onBatchSent(String error) {
-        if (!error.isEmpty()) {
-            LOGGER.log(Level.DEBUG, "Failed to send packets to the relay at {0}: {1}", manager, error);
+    /** The next request starts only now, which keeps the frames in order. */
+    private void onUploadEnded(String outcome) {
+        boolean expected = upload != null && upload.finished;
+        upload = null;
+        if (expected) {
+            flush();
+        } else {
+            end(outcome);
         }
-        inFlight--;
-        flush();
     }
 
-    /** @param done receives the error, or an empty string on success */
+    /** @param done receives the status or the error, for the log */
     private void request(
-            String method, byte[] body, HttpResponse.BodyHandler<@Nullable Void> handler, Consumer<String> done) {
-        if (closed) {
-            return;
-        }
-        var unused = CompletableFuture.completedFuture(body)
-                .thenComposeAsync(
-                        content -> client.sendAsync(manager, method, PATH, content, handler, TIMEOUT), requests)
-                .handle((response, failure) -> failure != null
-                        ? failure.toString()
-                        : response.statusCode() < 300 ? "" : "status " + response.statusCode())
+            String method,
+            BodyPublisher body,
+            HttpResponse.BodyHandler<@Nullable Void> handler,
+            Consumer<String> done) {
+        var unused = CompletableFuture.supplyAsync(
+                        () -> client.stream(manager, method, RelayFrame.HTTP_PATH, body, handler), requests)
+                .thenComposeAsync(this::cancelOnClose, loop)
+                .handle((response, failure) -> failure == null ? "status " + response.statusCode() : failure.toString())
                 .thenAcceptAsync(done, loop);
     }
 
-    private void onData(List<ByteBuffer> chunks) {
+    private <T> CompletableFuture<T> cancelOnClose(CompletableFuture<T> exchange) {
+        exchanges.removeIf(CompletableFuture::isDone);
+        exchanges.add(exchange);
         if (closed) {
-            return;
+            exchange.cancel(true);
         }
-        awaitsPing = false;
-        pingTimer.cancel();
-        chunks.forEach(received::writeBytes);
-        RelayFrame.readDelimited(received, listener::onFrame);
-        received.discardReadBytes();
-        Objects.requireNonNull(subscription).request(1);
+        return exchange;
+    }
+
+    private void countTraffic(int bytes) {
+        if (transferredBytes < NATIVE_CRYPTO_AFTER_BYTES && transferredBytes + bytes >= NATIVE_CRYPTO_AFTER_BYTES) {
+            requests.execute(() -> {
+                if (NativeCryptoInstaller.installOnDemand()) {
+                    loop.execute(this::replaceConnections);
+                }
+            });
+        }
+        transferredBytes += bytes;
+    }
+
+    /** Moves to new connections without losing a frame. A connection keeps the cipher that it started with. */
+    private void replaceConnections() {
+        if (!closed) {
+            client.reconnect();
+            open();
+            Optional.ofNullable(upload).ifPresent(Upload::finish);
+        }
     }
 
     private void end(String reason) {
@@ -176,41 +232,119 @@ final class HttpRelayStream {
 
     void close() {
         closed = true;
-        batchTimer.cancel();
-        pingTimer.cancel();
-        if (subscription != null) {
-            subscription.cancel();
+        idleTimer.cancel();
+        responseTimer.cancel();
+        exchanges.forEach(exchange -> exchange.cancel(true));
+    }
+
+    /** The body of one request. It takes frames from the queue as fast as the connection accepts them. */
+    private final class Upload implements Flow.Publisher<ByteBuffer>, Flow.Subscription {
+        private Flow.@Nullable Subscriber<? super ByteBuffer> subscriber;
+        private long demand;
+        private boolean wasUsed;
+        private boolean finished;
+
+        @Override
+        public void subscribe(Flow.Subscriber<? super ByteBuffer> connection) {
+            loop.execute(() -> {
+                subscriber = connection;
+                connection.onSubscribe(this);
+                idleTimer.schedule(UPLOAD_IDLE_MILLIS);
+            });
+        }
+
+        @Override
+        public void request(long count) {
+            loop.execute(() -> {
+                demand += Math.min(count, Long.MAX_VALUE - demand);
+                writeQueued();
+            });
+        }
+
+        @Override
+        public void cancel() {
+            loop.execute(() -> subscriber = null);
+        }
+
+        void writeQueued() {
+            while (subscriber != null && demand > 0 && hasQueuedFrames()) {
+                ByteBuffer bytes = queued.isEmpty() ? takeChunk() : queued.remove();
+                demand--;
+                wasUsed = true;
+                countTraffic(bytes.remaining());
+                subscriber.onNext(bytes);
+            }
+        }
+
+        void finishIfIdle() {
+            if (wasUsed) {
+                wasUsed = false;
+                idleTimer.schedule(UPLOAD_IDLE_MILLIS);
+            } else {
+                finish();
+            }
+        }
+
+        void finish() {
+            if (subscriber != null) {
+                finished = true;
+                subscriber.onComplete();
+                subscriber = null;
+            }
         }
     }
 
-    /** Hands the response body to the event loop, and reads more only when the loop has handled it. */
-    private final class FrameReader implements Flow.Subscriber<List<ByteBuffer>> {
+    /** The body of one response. It reads more only when the event loop has handled what it has. */
+    private final class Download implements Flow.Subscriber<List<ByteBuffer>> {
+        private final RelayFrameDecoder decoder = new RelayFrameDecoder();
+        private Flow.@Nullable Subscription subscription;
+
         @Override
         public void onSubscribe(Flow.Subscription body) {
             loop.execute(() -> {
                 subscription = body;
-                if (closed) {
-                    body.cancel();
-                } else {
+                if (!closed) {
+                    onAlive();
                     listener.onOpen();
-                    body.request(1);
+                    body.request(READ_AHEAD);
                 }
             });
         }
 
         @Override
-        public void onNext(List<ByteBuffer> chunks) {
-            loop.execute(() -> onData(chunks));
+        public void onNext(List<ByteBuffer> buffers) {
+            loop.execute(() -> {
+                if (!closed) {
+                    for (ByteBuffer buffer : buffers) {
+                        countTraffic(buffer.remaining());
+                        decoder.decode(buffer, this::onFrame);
+                    }
+                    Objects.requireNonNull(subscription).request(1);
+                }
+            });
+        }
+
+        /** Only the ping proves that both connections work. */
+        private void onFrame(ByteBuf frame) {
+            if (RelayFrame.node(frame) == self) {
+                onAlive();
+            }
+            listener.onFrame(frame);
+        }
+
+        private void onAlive() {
+            awaitsResponse = false;
+            responseTimer.cancel();
         }
 
         @Override
         public void onError(Throwable failure) {
-            loop.execute(() -> end(failure.toString()));
+            // The result of the request reports it.
         }
 
         @Override
         public void onComplete() {
-            loop.execute(() -> end("ended by the manager"));
+            // The result of the request reports it.
         }
     }
 }

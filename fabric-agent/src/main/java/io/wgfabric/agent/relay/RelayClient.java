@@ -13,6 +13,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,8 +25,14 @@ import org.jspecify.annotations.Nullable;
  * managers need not forward to each other. Confined to the event loop.
  */
 public final class RelayClient {
-    /** The interval between refreshes of a session. It is below the 30 s UDP timeout of the strictest NATs. */
+    /** The interval between packets to each relay. It is below the 30 s UDP timeout of the strictest NATs. */
     public static final long REFRESH_INTERVAL_MILLIS = 25_000;
+
+    /** A session over UDP is refreshed in every third interval at least. */
+    private static final int MAX_INTERVALS_PER_REFRESH = 3;
+
+    /** The longest time between two refreshes of a session. */
+    public static final long MAX_SESSION_AGE_MILLIS = MAX_INTERVALS_PER_REFRESH * REFRESH_INTERVAL_MILLIS;
 
     private static final Logger LOGGER = System.getLogger(RelayClient.class.getName());
 
@@ -47,12 +54,14 @@ public final class RelayClient {
     private final ControlPlaneClient client;
     private final Listener listener;
     private final UdpEventLoop.Timer keyRetry;
+    private final UdpEventLoop.Timer refreshTimer;
     private final Map<NodeId, RelaySession> sessions = new TreeMap<>();
     private List<NodeId> connected = List.of();
 
     private @Nullable Bytes key;
     private boolean fetchingKey;
     private long keyFetchedAt;
+    private long intervals;
 
     /** @param socket the socket that shares the main WireGuard port */
     public RelayClient(NodeId self, UdpEventLoop loop, UdpSocket socket, ControlPlaneClient client, Listener listener) {
@@ -62,6 +71,27 @@ public final class RelayClient {
         this.client = client;
         this.listener = listener;
         keyRetry = loop.newTimer(this::fetchKey);
+        refreshTimer = loop.newTimer(this::refreshInTurn);
+        refreshTimer.schedule(REFRESH_INTERVAL_MILLIS);
+    }
+
+    /**
+     * Refreshes the sessions over UDP in turn, and sends keepalives for the others. One response shows that this node's
+     * network is unchanged. Any change verifies all sessions.
+     */
+    private void refreshInTurn() {
+        refreshTimer.schedule(REFRESH_INTERVAL_MILLIS);
+        List<RelaySession> overUdp = new ArrayList<>(sessions.values());
+        overUdp.removeIf(session -> session.status().transport() != RelayStatus.Transport.UDP);
+        int period = Math.min(overUdp.size(), MAX_INTERVALS_PER_REFRESH);
+        long turn = intervals++;
+        for (RelaySession session : overUdp) {
+            if (turn++ % period == 0) {
+                session.verify();
+            } else {
+                session.keepAlive();
+            }
+        }
     }
 
     public void setRelays(List<RelayAddress> relays) {
@@ -204,6 +234,7 @@ public final class RelayClient {
                 fetchKey();
             }
             RelayClient.this.onStatusChange();
+            verify();
         }
     }
 }

@@ -20,6 +20,9 @@ import java.util.function.Consumer;
  * big-endian.
  */
 public final class RelayFrame {
+    /** The path at which a node receives frames with GET, and sends them with POST. */
+    public static final String HTTP_PATH = "/v1/relay/frames";
+
     public static final int HEADER_BYTES = 10;
 
     /** The size of the length prefix in an HTTP body. */

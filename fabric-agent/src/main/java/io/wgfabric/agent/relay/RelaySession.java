@@ -33,6 +33,9 @@ final class RelaySession {
 
     private static final long MIN_VERIFY_INTERVAL_MILLIS = 2_000;
 
+    private static final byte[] KEEPALIVE = StunMessage.builder(StunMessage.INDICATION, StunMessage.newTransaction())
+            .build(false);
+
     interface Listener {
         /** Returns the relay key, or null if it is not known yet. The session is refreshed when it arrives. */
         @Nullable Bytes key();
@@ -123,6 +126,13 @@ final class RelaySession {
         }
     }
 
+    /** Keeps NATs and firewalls open for this relay with a Binding indication, which gets no response (RFC 8445 section 11). */
+    void keepAlive() {
+        if (endpoint != null) {
+            socket.send(endpoint, KEEPALIVE);
+        }
+    }
+
     void verify() {
         if (attempts == 0 && UdpEventLoop.nowMillis() - refreshedAt >= MIN_VERIFY_INTERVAL_MILLIS) {
             refresh();
@@ -138,7 +148,7 @@ final class RelaySession {
     void refresh() {
         refreshedAt = UdpEventLoop.nowMillis();
         if (status.transport() == Transport.TLS && stream != null) {
-            stream.ping(RelayFrame.bits(self));
+            stream.ping();
         }
         challenges = 0;
         attempts = 0;
@@ -204,7 +214,7 @@ final class RelaySession {
             transaction = null;
             attempts = 0;
             retryMillis = FIRST_RETRY_MILLIS;
-            timer.schedule(RelayClient.REFRESH_INTERVAL_MILLIS);
+            timer.cancel();
             setStatus(Transport.UDP, response.mappedAddress().orElse(null));
         } else if (nonce != null) {
             repeatWithNonce();
@@ -233,7 +243,7 @@ final class RelaySession {
         }
         if (stream == null) {
             closeStream();
-            stream = new HttpRelayStream(client, address.api(), loop, new StreamListener());
+            stream = new HttpRelayStream(self, client, address.api(), loop, new StreamListener());
             stream.open();
         }
     }

@@ -3,12 +3,10 @@ package io.wgfabric.manager.http;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.AsyncEvent;
 import jakarta.servlet.AsyncListener;
-import jakarta.servlet.ReadListener;
-import jakarta.servlet.ServletInputStream;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.cert.X509Certificate;
@@ -47,56 +45,28 @@ public final class FabricServlet extends HttpServlet {
                 in.getAttribute("jakarta.servlet.request.X509Certificate") instanceof X509Certificate[] chain
                         ? chain
                         : null;
-        ServletChannel channel = new ServletChannel(in.startAsync(), out);
+        ServletBodyStream body = new ServletBodyStream(in.getInputStream());
+        ServletChannel channel = new ServletChannel(in.startAsync(), out, body);
         var client = new BlockingResponseWriter.Client();
-        BodyReader reader = new BodyReader(in.getInputStream());
-        var unused = reader.body
+        in.getInputStream().setReadListener(body);
+        boolean streamed = RestRequest.hasStreamedBody(method, path);
+        var unused = (streamed
+                        ? CompletableFuture.completedFuture(new byte[0])
+                        : body.readFully(RequestHandler.MAX_BODY_BYTES + 1))
                 .orTimeout(BODY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .thenCompose(body -> handler.handle(
-                        new RestRequest(method, path, query, headers::get, body, remoteAddress, certificates, client)))
+                .thenCompose(bytes -> handler.handle(new RestRequest(
+                        method,
+                        path,
+                        query,
+                        headers::get,
+                        bytes,
+                        remoteAddress,
+                        certificates,
+                        client,
+                        streamed ? body : null)))
                 .exceptionally(failure -> new RestResponse(
                         failure.getCause() instanceof TimeoutException ? 408 : 400, Map.of(), new byte[0], null))
                 .thenAccept(response -> BlockingResponseWriter.send(response, channel, client));
-        in.getInputStream().setReadListener(reader);
-    }
-
-    /** Receives a request body without blocking, and stops one byte beyond the limit. */
-    private static final class BodyReader implements ReadListener {
-        private static final int CHUNK_BYTES = 4096;
-
-        final CompletableFuture<byte[]> body = new CompletableFuture<>();
-        private final ByteArrayOutputStream received = new ByteArrayOutputStream();
-        private final ServletInputStream in;
-
-        BodyReader(ServletInputStream in) {
-            this.in = in;
-        }
-
-        @Override
-        public void onDataAvailable() throws IOException {
-            byte[] chunk = new byte[CHUNK_BYTES];
-            while (!body.isDone() && in.isReady()) {
-                int length =
-                        in.read(chunk, 0, Math.min(chunk.length, RequestHandler.MAX_BODY_BYTES + 1 - received.size()));
-                if (length < 0) {
-                    return;
-                }
-                received.write(chunk, 0, length);
-                if (received.size() > RequestHandler.MAX_BODY_BYTES) {
-                    onAllDataRead();
-                }
-            }
-        }
-
-        @Override
-        public void onAllDataRead() {
-            body.complete(received.toByteArray());
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-            body.completeExceptionally(failure);
-        }
     }
 
     /**
@@ -107,9 +77,11 @@ public final class FabricServlet extends HttpServlet {
             implements BlockingResponseWriter.ResponseChannel, AsyncListener {
         private final AsyncContext async;
         private final HttpServletResponse out;
+        private final ServletBodyStream body;
         private boolean complete;
 
-        ServletChannel(AsyncContext async, HttpServletResponse out) {
+        ServletChannel(AsyncContext async, HttpServletResponse out, ServletBodyStream body) {
+            this.body = body;
             this.async = async;
             this.out = out;
             async.setTimeout(0);
@@ -156,6 +128,7 @@ public final class FabricServlet extends HttpServlet {
         }
 
         private synchronized boolean markComplete() {
+            body.onError(new EOFException("the request has ended"));
             boolean first = !complete;
             complete = true;
             return first;

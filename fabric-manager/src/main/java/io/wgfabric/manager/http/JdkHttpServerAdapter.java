@@ -7,8 +7,14 @@ import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -20,6 +26,13 @@ import org.jspecify.annotations.Nullable;
  * {@code FabricPlugin} or {@link FabricServlet}. Thread-safe.
  */
 public final class JdkHttpServerAdapter implements HttpHandler {
+    /** Reads streamed bodies, each of which blocks a thread. */
+    private static final Executor READERS = Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task, "fabric-body-reader");
+        thread.setDaemon(true);
+        return thread;
+    });
+
     private final RequestHandler handler;
 
     public JdkHttpServerAdapter(RequestHandler handler) {
@@ -42,17 +55,30 @@ public final class JdkHttpServerAdapter implements HttpHandler {
     @Override
     public void handle(HttpExchange exchange) throws IOException {
         var client = new BlockingResponseWriter.Client();
+        boolean streamed = RestRequest.hasStreamedBody(
+                exchange.getRequestMethod(), exchange.getRequestURI().getRawPath());
+        InputStream body = exchange.getRequestBody();
         RestRequest request = new RestRequest(
                 exchange.getRequestMethod(),
                 exchange.getRequestURI().getRawPath(),
                 exchange.getRequestURI().getRawQuery(),
                 exchange.getRequestHeaders()::getFirst,
-                exchange.getRequestBody().readNBytes(RequestHandler.MAX_BODY_BYTES + 1),
+                streamed ? new byte[0] : body.readNBytes(RequestHandler.MAX_BODY_BYTES + 1),
                 exchange.getRemoteAddress().getAddress().getHostAddress(),
                 certificates(exchange),
-                client);
+                client,
+                streamed ? () -> CompletableFuture.supplyAsync(() -> readSome(body), READERS) : null);
         handler.handle(request)
                 .thenAccept(response -> BlockingResponseWriter.send(response, new ExchangeChannel(exchange), client));
+    }
+
+    private static byte[] readSome(InputStream body) {
+        byte[] bytes = new byte[RestRequest.BodyStream.READ_BYTES];
+        try {
+            return Arrays.copyOf(bytes, Math.max(0, body.read(bytes)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static X509Certificate @Nullable [] certificates(HttpExchange exchange) {

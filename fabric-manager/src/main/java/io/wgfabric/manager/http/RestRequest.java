@@ -1,12 +1,14 @@
 package io.wgfabric.manager.http;
 
+import io.wgfabric.agent.relay.RelayFrame;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP request whose body has been fully received.
+ * An HTTP request. Its body has been fully received, unless it is {@linkplain #hasStreamedBody streamed}.
  *
  * @param path the raw, percent-encoded path
  * @param query the raw query string, or null if there is none
@@ -14,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param remoteAddress the client's IP address
  * @param certificates the client's TLS certificate chain, leaf first, or null if there is none. The server must
  *     terminate TLS itself, because only the handshake proves possession of the key
+ * @param bodyStream the source of a streamed body, in which case {@code body} is empty; otherwise null
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record RestRequest(
@@ -24,10 +27,44 @@ public record RestRequest(
         byte[] body,
         String remoteAddress,
         X509Certificate @Nullable [] certificates,
-        Connection connection) {
+        Connection connection,
+        @Nullable BodyStream bodyStream) {
 
     /** Maximum size of the request headers in the standalone server, in bytes. */
     public static final int MAX_HEADER_BYTES = 8 << 10;
+
+    /** Creates a request whose body has been fully received. */
+    public RestRequest(
+            String method,
+            String path,
+            @Nullable String query,
+            Function<String, @Nullable String> headers,
+            byte[] body,
+            String remoteAddress,
+            X509Certificate @Nullable [] certificates,
+            Connection connection) {
+        this(method, path, query, headers, body, remoteAddress, certificates, connection, null);
+    }
+
+    /**
+     * Returns whether a server must pass a request on before reading its body, which has no size limit. The handler
+     * authenticates the caller before it reads.
+     */
+    public static boolean hasStreamedBody(String method, String path) {
+        return method.equals("POST") && path.equals(RelayFrame.HTTP_PATH);
+    }
+
+    /** A request body that is read while it arrives. */
+    public interface BodyStream {
+        /** The size at which a read stops collecting bytes that have already arrived. */
+        int READ_BYTES = 64 << 10;
+
+        /**
+         * Returns the next bytes as soon as there are any, or an empty array at the end. Never blocks. May be called from
+         * any thread, but only after the previous read has completed, and not after the response.
+         */
+        CompletionStage<byte[]> read();
+    }
 
     /** Callbacks that let a request handler adjust the HTTP server's limits for the client's connection. */
     public interface Connection {

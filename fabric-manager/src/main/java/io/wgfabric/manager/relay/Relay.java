@@ -1,7 +1,6 @@
 package io.wgfabric.manager.relay;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.nat.StunMessage;
 import io.wgfabric.agent.relay.RelayClient;
 import io.wgfabric.agent.relay.RelayFrame;
@@ -15,6 +14,7 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.HubAndSpokeNetmapFactory;
+import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -23,6 +23,7 @@ import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -43,8 +44,8 @@ public final class Relay implements AutoCloseable {
 
     private static final Logger LOGGER = System.getLogger(Relay.class.getName());
 
-    /** How long a session outlives its last refresh. Allows for two lost ones. */
-    private static final long SESSION_TIMEOUT_MILLIS = 3 * RelayClient.REFRESH_INTERVAL_MILLIS + 5_000;
+    /** How long a session outlives its last refresh. Allows for a late one. */
+    private static final long SESSION_TIMEOUT_MILLIS = 2 * RelayClient.MAX_SESSION_AGE_MILLIS;
 
     private final Supplier<FabricStateView> state;
     private final RelayAuthenticator authenticator;
@@ -61,6 +62,8 @@ public final class Relay implements AutoCloseable {
         final NodeId node;
         final long bits;
         final FairShareLimiter.Account account = new FairShareLimiter.Account();
+
+        @Nullable HttpUplink uplink;
 
         @Nullable RelayDownlink downlink;
 
@@ -119,14 +122,21 @@ public final class Relay implements AutoCloseable {
         });
     }
 
-    /** Forwards the length-prefixed frames of an authenticated node. */
-    public CompletionStage<?> forward(NodeId node, byte[] frames) {
-        return CompletableFuture.runAsync(
-                () -> {
-                    Session session = refresh(node);
-                    RelayFrame.readDelimited(Unpooled.wrappedBuffer(frames), frame -> forward(session, frame));
-                },
-                loop);
+    /** Forwards the frames in a request of an authenticated node, until it ends or the node starts another. */
+    public CompletionStage<?> forward(NodeId node, RestRequest.BodyStream body) {
+        return CompletableFuture.completedFuture(node)
+                .thenComposeAsync(sender -> startUplink(refresh(sender), body), loop);
+    }
+
+    private CompletionStage<@Nullable Void> startUplink(Session session, RestRequest.BodyStream body) {
+        Optional.ofNullable(session.uplink).ifPresent(HttpUplink::close);
+        session.uplink = new HttpUplink(body, loop, frame -> {
+            if (RelayFrame.node(frame) == session.bits) {
+                session.refreshedMillis = UdpEventLoop.nowMillis();
+            }
+            forward(session, frame);
+        });
+        return session.uplink.start();
     }
 
     public int sessionCount() {
@@ -250,6 +260,7 @@ public final class Relay implements AutoCloseable {
     private void remove(Session session, String reason) {
         sessions.remove(session.bits);
         setAddress(session, null);
+        Optional.ofNullable(session.uplink).ifPresent(HttpUplink::close);
         abort(session.draining, reason);
         abort(session.downlink, reason);
     }

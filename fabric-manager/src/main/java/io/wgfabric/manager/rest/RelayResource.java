@@ -2,15 +2,16 @@ package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.wire.RelayKeyResponse;
+import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.relay.Relay;
 import io.wgfabric.manager.relay.RelayKeyIssuer;
 import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.ApiRoute;
 import io.wgfabric.manager.rest.routing.RestExchange;
+import java.util.Objects;
 
 /** The REST endpoints of the {@link Relay}, for nodes that cannot reach it over UDP. */
 final class RelayResource {
-    static final String FRAMES_PATH = "/v1/relay/frames";
 
     private final Relay relay;
     private final RelayKeyIssuer keys;
@@ -34,10 +35,11 @@ final class RelayResource {
     }
 
     void send(RestExchange exchange) {
-        // Respond only afterwards, so that a node cannot queue more than its requests in flight.
-        exchange.status(204)
-                .completeAfter(
-                        relay.forward(caller(exchange), exchange.request().body()));
+        RestRequest.BodyStream body = Objects.requireNonNull(
+                exchange.request().bodyStream(),
+                "the HTTP server must stream this body; see RestRequest.hasStreamedBody");
+        exchange.request().connection().disableTimeout();
+        exchange.status(204).completeAfter(relay.forward(caller(exchange), body));
     }
 
     private static NodeId caller(RestExchange exchange) {

@@ -16,6 +16,7 @@ import static io.wgfabric.manager.rest.routing.ApiRoute.GET;
 import static io.wgfabric.manager.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.rest.routing.ApiRoute.PUT;
 
+import io.wgfabric.agent.relay.RelayFrame;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.PoolUsage;
@@ -153,11 +154,11 @@ final class RestRouteTable {
                 route(GET, "/v1/relay/key", relay::key, NODE)
                         .withSummary("Returns the key with which the node registers with relays over UDP.")
                         .returns(RelayKeyResponse.class),
-                route(GET, RelayResource.FRAMES_PATH, relay::receive, NODE)
+                route(GET, RelayFrame.HTTP_PATH, relay::receive, NODE)
                         .withSummary(
                                 "Streams the encrypted packets that other nodes send to this node through the relay.")
                         .produces(ApiRoute.BINARY),
-                route(POST, RelayResource.FRAMES_PATH, relay::send, NODE)
+                route(POST, RelayFrame.HTTP_PATH, relay::send, NODE)
                         .withSummary("Relays encrypted packets to other nodes.")
                         .accepts(byte[].class)
                         .withoutIdempotencyKey(),

@@ -136,30 +136,17 @@ public final class RestService implements RequestHandler, AutoCloseable {
         String authorization = request.headers().apply("Authorization");
         String session = authorization == null ? RestExchange.cookie(request, WebUiSessionStore.COOKIE) : null;
 
-        return auth.authenticate(
-                        request.certificates(),
-                        authorization,
-                        session,
-                        request.remoteAddress(),
-                        rateLimit(match.route()))
+        boolean exempt = RATE_LIMIT_EXEMPT_PATHS.contains(match.route().path());
+        return auth.authenticate(request.certificates(), authorization, session, request.remoteAddress(), exempt)
                 .thenCompose(caller -> dispatch(request, match, caller, session, headers))
                 .exceptionally(failure -> reject(request, failure))
                 .thenApply(response -> {
-                    if (response.stream() == null) {
+                    if (response.stream() == null && request.bodyStream() == null) {
                         long nanos = System.nanoTime() - startNanos;
                         metrics.recordRequest(request.method(), match.route().path(), response.status(), nanos);
                     }
                     return response;
                 });
-    }
-
-    private static AuthFilter.RateLimit rateLimit(ApiRoute route) {
-        if (route.path().equals(RelayResource.FRAMES_PATH) && route.method().equals(ApiRoute.POST)) {
-            return AuthFilter.RateLimit.RELAY;
-        }
-        return RATE_LIMIT_EXEMPT_PATHS.contains(route.path())
-                ? AuthFilter.RateLimit.NODES_ONLY
-                : AuthFilter.RateLimit.DEFAULT;
     }
 
     private CompletionStage<RestResponse> dispatch(

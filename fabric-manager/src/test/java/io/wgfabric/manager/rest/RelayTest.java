@@ -34,6 +34,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -118,6 +119,21 @@ class RelayTest extends ManagerTestBase {
 
         a.sendAndAwait(b, "x".repeat(1_452));
         b.sendAndAwait(a, "reply");
+    }
+
+    @Test
+    void streamsMoreThanRequestLimitOverTlsInOrder() throws Exception {
+        Client a = new Client("a", Transport.TLS);
+        Client b = new Client("b", Transport.TLS);
+        List<String> texts =
+                IntStream.range(0, 300).mapToObj(i -> i + "x".repeat(1_000 + i)).toList();
+
+        texts.forEach(text -> a.send(b, text));
+
+        await().until(() -> b.received.stream()
+                .filter(frame -> frame.startsWith(a.id.text()))
+                .toList()
+                .equals(texts.stream().map(text -> a.id + " SPARE " + text).toList()));
     }
 
     @Test

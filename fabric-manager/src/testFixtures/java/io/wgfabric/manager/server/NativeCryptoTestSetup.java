@@ -1,5 +1,6 @@
 package io.wgfabric.manager.server;
 
+import io.wgfabric.agent.system.NativeCryptoInstaller;
 import org.junit.platform.launcher.LauncherSession;
 import org.junit.platform.launcher.LauncherSessionListener;
 

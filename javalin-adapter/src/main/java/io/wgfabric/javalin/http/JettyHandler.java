@@ -64,7 +64,10 @@ final class JettyHandler extends Handler.Wrapper {
             return super.handle(in, out, callback);
         }
         JettyExchange exchange = new JettyExchange(in, out, callback);
-        if (HttpMethod.GET.is(in.getMethod()) || HttpMethod.HEAD.is(in.getMethod()) || in.getLength() == 0) {
+        if (HttpMethod.GET.is(in.getMethod())
+                || HttpMethod.HEAD.is(in.getMethod())
+                || in.getLength() == 0
+                || exchange.hasStreamedBody()) {
             dispatch(exchange, new byte[0]);
         } else if (in.getLength() > RequestHandler.MAX_BODY_BYTES) {
             reject(exchange, 413);
@@ -159,6 +162,10 @@ final class JettyHandler extends Handler.Wrapper {
             return Request.getRemoteAddr(in);
         }
 
+        boolean hasStreamedBody() {
+            return RestRequest.hasStreamedBody(in.getMethod(), in.getHttpURI().getPath());
+        }
+
         RestRequest request(byte[] body) {
             return new RestRequest(
                     in.getMethod(),
@@ -170,7 +177,8 @@ final class JettyHandler extends Handler.Wrapper {
                     in.getAttribute(SslSessionData.ATTRIBUTE) instanceof SslSessionData tls
                             ? tls.peerCertificates()
                             : null,
-                    ConnectionLimitEnforcer.of(in));
+                    ConnectionLimitEnforcer.of(in),
+                    hasStreamedBody() ? new JettyBodyStream(in) : null);
         }
 
         // HTTP/2 has the host in a pseudo-header and may split cookies (RFC 9113 sections 8.3.1 and 8.2.3).

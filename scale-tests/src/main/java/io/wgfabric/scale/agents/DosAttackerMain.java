@@ -2,9 +2,9 @@ package io.wgfabric.scale.agents;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.agent.system.NativeCryptoInstaller;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
-import io.wgfabric.manager.server.NativeCryptoInstaller;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.agent.system.NativeCryptoInstaller;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.NativeCryptoInstaller;
 import io.wgfabric.scale.agents.DosAttack.AttackConfig;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;

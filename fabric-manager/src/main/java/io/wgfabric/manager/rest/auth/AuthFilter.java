@@ -52,18 +52,6 @@ public final class AuthFilter {
 
     static final int NODE_PER_SECOND = 20;
 
-    /** The limit on a node's requests with relayed packets. Full requests at this rate carry about 1 Gbit/s. */
-    private static final int RELAY_PER_SECOND = 2_000;
-
-    /** The rate limits that apply to a request. */
-    public enum RateLimit {
-        DEFAULT,
-        /** {@link #rateLimitAnonymous} does not apply or is called later. */
-        NODES_ONLY,
-        /** A node's requests count against a separate limit, so that its traffic cannot block its heartbeats. */
-        RELAY
-    }
-
     /**
      * The maximum burst of write requests per non-admin operator. The limit allows a script to set up a site, but
      * flushing other entries out of the audit log takes at least five hours.
@@ -89,7 +77,6 @@ public final class AuthFilter {
     private final InstantSource clock;
     private final RateLimiter anonymousLimiter;
     private final RateLimiter nodeLimiter = new RateLimiter(System::nanoTime, NODE_BURST, NODE_PER_SECOND);
-    private final RateLimiter relayLimiter = new RateLimiter(System::nanoTime, RELAY_PER_SECOND, RELAY_PER_SECOND);
     private final RateLimiter operatorLimiter =
             new RateLimiter(System::nanoTime, OPERATOR_WRITE_BURST, OPERATOR_WRITES_PER_SECOND);
     private final WebUiSessionStore sessions;
@@ -129,28 +116,29 @@ public final class AuthFilter {
      *
      * @param chain the client's certificate chain, leaf first; TLS has proved possession of the key
      * @param session the session cookie, used only if there is no {@code Authorization} header
+     * @param skipRateLimit whether {@link #rateLimitAnonymous} does not apply or is called later
      */
     public CompletableFuture<ApiCallerIdentity> authenticate(
             X509Certificate @Nullable [] chain,
             @Nullable String authorization,
             @Nullable String session,
             String remote,
-            RateLimit limit) {
+            boolean skipRateLimit) {
         return resolveCaller(chain, authorization, session, truncate(remote)).thenApply(caller -> {
             if (caller instanceof ApiCallerIdentity.Member member) {
-                rateLimitNode(limit == RateLimit.RELAY ? relayLimiter : nodeLimiter, member.node());
+                rateLimitNode(member.node());
             } else if (caller instanceof ApiCallerIdentity.ExpiredNode expired
                     && !expired.node().isManager()) {
-                rateLimitNode(nodeLimiter, expired.node());
-            } else if (limit != RateLimit.NODES_ONLY) {
+                rateLimitNode(expired.node());
+            } else if (!skipRateLimit) {
                 rateLimitAnonymous(caller);
             }
             return caller;
         });
     }
 
-    private static void rateLimitNode(RateLimiter limiter, Node node) {
-        if (!node.isManager() && !limiter.tryAcquire(node.id().text())) {
+    private void rateLimitNode(Node node) {
+        if (!node.isManager() && !nodeLimiter.tryAcquire(node.id().text())) {
             throw rateLimited("too many requests from this node; retry later");
         }
     }
