@@ -196,8 +196,6 @@ public final class ProcessRunner {
 
     /** A thread that reads one output stream of a process into a bounded buffer. */
     private static final class OutputCollector extends Thread {
-        private static final long GRACE_MILLIS = 1_000;
-
         private final InputStream stream;
         private final SecretBuffer buffer;
 
@@ -221,9 +219,12 @@ public final class ProcessRunner {
             }
         }
 
-        /** Returns the collected output. The wait is bounded because a daemonized child may keep the pipe open. */
+        /**
+         * Returns the collected output. The wait is bounded because a daemonized child may keep the pipe open. It is
+         * long because, on a busy host, this thread may not have read the output of a process that has exited.
+         */
         byte[] awaitOutput(List<String> command) throws InterruptedException {
-            join(GRACE_MILLIS);
+            join(TIMEOUT.toMillis());
             byte[] bytes = buffer.drain();
             if (bytes == null) {
                 throw new NetworkConfigException(
