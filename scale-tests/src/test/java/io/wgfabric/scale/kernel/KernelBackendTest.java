@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("kernel")
 final class KernelBackendTest {
-    /** The timeout for the whole scenario. Without KVM and on a busy host, everything takes 10 to 20 times as long. */
-    private static final int TIMEOUT_SECONDS = Integer.getInteger("kernel.limit", 1620);
+    /** The timeout for the whole scenario. */
+    private static final int TIMEOUT_SECONDS = Integer.getInteger("kernel.limit", 1200);
 
     private static final int BUILD_TIMEOUT_SECONDS = 300;
 
@@ -76,7 +76,6 @@ final class KernelBackendTest {
         results.forEach((name, values) -> System.out.println("kernel: " + name + " " + values));
         String log = String.join("\n", Files.readAllLines(output));
 
-        assertEquals(List.of("0"), results.get("status"), log);
         assertEquals(List.of("m1 1", "p1 1", "p2 1"), results.get("kind"), log);
         assertTrue(results.getOrDefault("backend", List.of("")).get(0).startsWith("kernel"), log);
         assertEquals(

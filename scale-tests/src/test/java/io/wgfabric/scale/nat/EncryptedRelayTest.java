@@ -29,10 +29,13 @@ import org.junit.jupiter.api.Test;
 /**
  * Connects every kind of network to every other, and verifies what the relay can see. The peers are public, behind NATs
  * of both kinds, without UDP, and behind an HTTP proxy. Requires tcpdump and tinyproxy.
+ *
+ * <p>{@code -Dfabric.ping.millis} sets the interval between pings, by default 20.
  */
 @Tag("relay")
 final class EncryptedRelayTest extends NamespaceTestBase {
-    private static final Duration PING_INTERVAL = Duration.ofMillis(100);
+    private static final Duration PING_INTERVAL = Duration.ofMillis(Integer.getInteger("fabric.ping.millis", 20));
+    private static final Duration GRID_PING_INTERVAL = PING_INTERVAL.multipliedBy(5);
     private static final String MARKER = "plaintext-marker";
     private static final String BLOCK_UDP = """
             table inet lab-no-udp {
@@ -85,7 +88,7 @@ final class EncryptedRelayTest extends NamespaceTestBase {
             for (FabricNode other : peers.subList(i + 1, peers.size())) {
                 // The first packet must arrive too, but may take longer than the continuous ping waits.
                 peers.get(i).runChecked("ping", "-c1", "-W20", other.v4().toString());
-                pings.add(peers.get(i).startPing(other.v4(), PING_INTERVAL));
+                pings.add(peers.get(i).startPing(other.v4(), GRID_PING_INTERVAL));
             }
         }
         PingStats stats = pings.stream()
@@ -183,8 +186,8 @@ final class EncryptedRelayTest extends NamespaceTestBase {
             assertTrue(
                     client.run("ip", "route", "get", website.toString()).out().contains("dev wgf"));
 
-            PingStats stats = client.startPing(printer)
-                    .and(client.startPing(website))
+            PingStats stats = client.startPing(printer, PING_INTERVAL)
+                    .and(client.startPing(website, PING_INTERVAL))
                     .measureDuring(() -> {
                         cluster.rotateKeys(symmetric2);
                         cluster.rotateKeys(client);
@@ -200,8 +203,8 @@ final class EncryptedRelayTest extends NamespaceTestBase {
     @Test
     @Order(4)
     void returnsToUdpAndToDirectPathWithoutLoss() {
-        PingStats stats = noUdp.startPing(open.v4())
-                .and(noUdp.startPing(symmetric1.v4()))
+        PingStats stats = noUdp.startPing(open.v4(), PING_INTERVAL)
+                .and(noUdp.startPing(symmetric1.v4(), PING_INTERVAL))
                 .measureDuring(() -> {
                     noUdp.host().nft("delete table inet lab-no-udp");
                     await("UDP to be used again", () -> noUdp.relayTransports().equals(Set.of("UDP")));
@@ -215,7 +218,7 @@ final class EncryptedRelayTest extends NamespaceTestBase {
     @Test
     @Order(5)
     void fallsBackToTlsWhenUdpIsBlockedUnderTraffic() {
-        PingStats stats = noUdp.startPing(open.v4()).measureDuring(() -> withoutUdp(noUdp.host()));
+        PingStats stats = noUdp.startPing(open.v4(), PING_INTERVAL).measureDuring(() -> withoutUdp(noUdp.host()));
 
         table.addRow("UDP is blocked", stats);
         checkLatency("fallback to TLS", 5, stats.longestOutage());
@@ -226,8 +229,8 @@ final class EncryptedRelayTest extends NamespaceTestBase {
     void relayedPairsSurviveLossOfEitherManager() {
         for (FabricNode manager : cluster.managers()) {
             PingStats stats = symmetric1
-                    .startPing(symmetric2.v4())
-                    .and(symmetric1.startPing(proxied.v4()))
+                    .startPing(symmetric2.v4(), PING_INTERVAL)
+                    .and(symmetric1.startPing(proxied.v4(), PING_INTERVAL))
                     .measureDuring(manager::kill);
             table.addRow(manager + " is killed", stats);
             checkLatency("failover to another relay", 3, stats.longestOutage());

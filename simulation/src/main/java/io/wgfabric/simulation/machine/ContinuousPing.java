@@ -16,7 +16,10 @@ public final class ContinuousPing implements AutoCloseable {
     /** The number of ping replies to await before a packet loss measurement starts. */
     private static final int WARMUP_REPLIES = 25;
 
-    private static final String START_SCRIPT = "setsid fping -l -t 2000 -p $2 $3 >$1 2>&1 & echo $!";
+    /** The time after which a ping counts as lost. */
+    private static final int TIMEOUT_MILLIS = Integer.getInteger("fabric.ping.timeout.millis", 2_000);
+
+    private static final String START_SCRIPT = "setsid fping -l -t " + TIMEOUT_MILLIS + " -p $2 $3 >$1 2>&1 & echo $!";
 
     private record Direction(TestHost from, Address target, String file, String pid, Duration interval, Instant start) {
         /** Prints when the first packet was lost, for comparison with the nodes' logs. */
