@@ -147,6 +147,22 @@ tests:
       - eval_time: 9m
         alertname: FabricNodesOffline
         exp_alerts: []
+  - name: 'FabricTunnelDown'
+    interval: 1m
+    input_series:
+      - series: 'fabric_nodes_tunnel_down{instance="m1",job="fabric"}'
+        values: '0 2x6 0x6'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FabricTunnelDown
+        exp_alerts:
+          - exp_labels: {job: fabric, severity: warning}
+            exp_annotations:
+              summary: '2 nodes are running but cannot pass traffic'
+              runbook: 'docs/runbook/monitoring.md#nodes-offline'
+      - eval_time: 9m
+        alertname: FabricTunnelDown
+        exp_alerts: []
   - name: 'FabricNodesUnfiltered'
     interval: 1m
     input_series:

@@ -84,6 +84,14 @@ groups:
           summary: '{{ $value | humanizePercentage }} of the nodes are offline'
           runbook: 'docs/runbook/monitoring.md#nodes-offline'
 
+      - alert: FabricTunnelDown
+        expr: max by (job) (fabric_nodes_tunnel_down) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} nodes are running but cannot pass traffic'
+          runbook: 'docs/runbook/monitoring.md#nodes-offline'
+
       - alert: FabricNodesUnfiltered
         expr: max by (job) (fabric_nodes_unfiltered) > 0
         for: 5m

@@ -102,6 +102,7 @@ public final class Agent implements AutoCloseable {
         loop = new ReconcileLoop(
                 store, identity, client, receiver, reporter, rotator, tunnel, host, gateway, networks, routing, paths,
                 scheduler, executor, clock);
+        receiver.setProbeListener(new ProbeRunner(client, receiver, reporter, loop)::start);
     }
 
     /**
@@ -247,7 +248,7 @@ public final class Agent implements AutoCloseable {
         loop.release();
     }
 
-    private static Thread daemonThread(Runnable task, String name) {
+    static Thread daemonThread(Runnable task, String name) {
         Thread thread = new Thread(task, name);
         thread.setDaemon(true);
         return thread;

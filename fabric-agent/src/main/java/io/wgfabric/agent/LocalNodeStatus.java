@@ -6,10 +6,8 @@ import io.wgfabric.agent.firewall.FirewallConflictDetector;
 import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.paths.PathReport;
-import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalSubnets;
-import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
@@ -22,6 +20,8 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.TunnelPath;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -29,19 +29,13 @@ import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -66,17 +60,11 @@ public record LocalNodeStatus(
         @Nullable ExitNodeStatus exit,
         List<String> warnings,
         List<DropStatistics.DeniedConnection> denied) {
-    private static final int PING_CONCURRENCY = 32;
-    private static final double NANOS_PER_MILLI = 1_000_000.0;
-
-    /** The total time limit for pinging all nodes. */
-    private static final Duration TOTAL_PING_TIMEOUT = Duration.ofSeconds(5);
-
     /**
      * The status of the selected exit node.
      *
      * @param name null if the node is no longer in the netmap
-     * @param carries the default routes currently sent to it; empty while it has no direct path or is not approved
+     * @param carries the default routes currently sent to it; empty while it is unreachable or not approved
      */
     public record ExitNodeStatus(NodeId node, @Nullable NodeName name, List<Prefix> carries) {}
 
@@ -84,7 +72,8 @@ public record LocalNodeStatus(
      * The status of a peer as reported by the WireGuard interfaces.
      *
      * @param plane the WireGuard interface, main or spare, that carries the peer's traffic
-     * @param via the relay, or null if the path is direct
+     * @param via the relay or hub; null for other paths
+     * @param transport how this node reaches the relay; null unless the path is relayed
      * @param endpoint the endpoint of the direct session, even if it carries no traffic; null before the first
      *     handshake if the peer is the initiator
      * @param lastHandshake null if there has been none
@@ -96,25 +85,24 @@ public record LocalNodeStatus(
             NodeRole role,
             List<Address> addresses,
             InterfaceSlot plane,
+            TunnelPath path,
             @Nullable NodeName via,
+            TunnelStatus.@Nullable Transport transport,
             @Nullable Endpoint endpoint,
             @Nullable Instant lastHandshake,
             long receivedBytes,
             long sentBytes,
-            @Nullable Double roundTripMillis) {
-        PeerStatus withRoundTrip(@Nullable Double millis) {
-            return new PeerStatus(
-                    node, name, role, addresses, plane, via, endpoint, lastHandshake, receivedBytes, sentBytes, millis);
-        }
-    }
+            @Nullable Double roundTripMillis) {}
 
     /**
-     * Reads the status of the local node.
+     * Reads the status of the local node, and pings the peers that are in use. May block for several seconds.
      *
+     * @param agentRunning false if the agent's stored connections are outdated
+     * @param probe whether to ping all peers, which wakes the idle pairs
      * @throws IOException if the data directory is unreadable or has no joined node
      * @throws NetworkConfigException if the interfaces cannot be read
      */
-    public static LocalNodeStatus read(LocalNodeStore store) throws IOException {
+    public static LocalNodeStatus read(LocalNodeStore store, boolean agentRunning, boolean probe) throws IOException {
         IdentityStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName == null) {
@@ -124,7 +112,9 @@ public record LocalNodeStatus(
         WireGuardBackend tunnel =
                 WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys());
         ObservedWireGuardState actual = tunnel.read();
-        PathReport paths = store.hostSettings().pathReport().orElse(PathReport.INITIAL);
+        Supplier<PathReport> paths = () ->
+                store.hostSettings().pathReport().filter(report -> agentRunning).orElse(PathReport.INITIAL);
+        List<PeerStatus> peers = new PeerStatusReader(netmap, identity.node(), tunnel::read, paths).read(probe);
         return new LocalNodeStatus(
                 identity.cluster(),
                 identity.node(),
@@ -135,11 +125,8 @@ public record LocalNodeStatus(
                 interfaceName,
                 tunnel.description(),
                 actual.main().up(),
-                netmap.agents().stream()
-                        .filter(member -> !member.id().equals(identity.node()))
-                        .map(member -> peer(member, netmap, actual, paths))
-                        .toList(),
-                exit(store, netmap, actual),
+                peers,
+                exit(store, netmap, actual, peers),
                 collectWarnings(store, netmap, identity, interfaceName),
                 new PacketFilter(new NftablesFirewall(), interfaceName).drops().recentlyDenied());
     }
@@ -159,14 +146,19 @@ public record LocalNodeStatus(
         return List.copyOf(messages);
     }
 
-    private static @Nullable ExitNodeStatus exit(LocalNodeStore store, Netmap netmap, ObservedWireGuardState actual)
+    private static @Nullable ExitNodeStatus exit(
+            LocalNodeStore store, Netmap netmap, ObservedWireGuardState actual, List<PeerStatus> peers)
             throws IOException {
         NodeId node = store.hostSettings().selectedExitNode();
         if (node == null) {
             return null;
         }
         Member member = netmap.member(node).orElse(null);
-        ObservedPeerState entry = member == null ? null : find(actual.main(), member, InterfaceSlot.MAIN);
+        boolean unreachable =
+                peers.stream().anyMatch(peer -> peer.node().equals(node) && peer.path() == TunnelPath.UNREACHABLE);
+        ObservedPeerState entry = member == null || unreachable
+                ? null
+                : actual.main().peers().get(member.keys().main());
         Set<Prefix> allowedIps = entry == null ? Set.of() : entry.allowedIps();
         List<Prefix> defaultRoutes =
                 allowedIps.stream().filter(prefix -> prefix.length() == 0).toList();
@@ -229,125 +221,5 @@ public record LocalNodeStatus(
         List<String> all = Stream.concat(Stream.of(warning), warnings.stream()).toList();
         return new LocalNodeStatus(
                 cluster, node, name, role, addresses, revision, interfaceName, backend, up, peers, exit, all, denied);
-    }
-
-    /** Returns a copy with the ping round-trip time of each connected peer. May block for several seconds. */
-    public LocalNodeStatus withRoundTrips() {
-        Instant now = Instant.now();
-        ExecutorService executor = Executors.newFixedThreadPool(PING_CONCURRENCY);
-        try {
-            List<Future<PeerStatus>> futures = peers.stream()
-                    .map(peer -> executor.submit(() -> ping(peer, now)))
-                    .toList();
-            List<PeerStatus> results = new ArrayList<>();
-            for (int i = 0; i < futures.size(); i++) {
-                results.add(awaitResult(futures.get(i), peers.get(i), now));
-            }
-            return new LocalNodeStatus(
-                    cluster,
-                    node,
-                    name,
-                    role,
-                    addresses,
-                    revision,
-                    interfaceName,
-                    backend,
-                    up,
-                    results,
-                    exit,
-                    warnings,
-                    denied);
-        } finally {
-            executor.shutdownNow();
-        }
-    }
-
-    private static PeerStatus awaitResult(Future<PeerStatus> future, PeerStatus fallback, Instant start) {
-        Duration remaining = Duration.between(Instant.now(), start.plus(TOTAL_PING_TIMEOUT));
-        try {
-            return future.get(Math.max(1, remaining.toMillis()), TimeUnit.MILLISECONDS);
-        } catch (ExecutionException | TimeoutException e) {
-            return fallback;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return fallback;
-        }
-    }
-
-    /** Measures the round-trip time to a peer. Skips a peer without a session if the ping would trigger a handshake. */
-    private static PeerStatus ping(PeerStatus peer, Instant now) {
-        Instant handshake = peer.lastHandshake();
-        boolean live = handshake != null
-                && handshake.plus(ObservedPeerState.SESSION_LIFETIME).isAfter(now);
-        if (peer.addresses().isEmpty() || (peer.via() == null && !live)) {
-            return peer;
-        }
-        try {
-            Duration roundTrip = PingProber.ping(peer.addresses().get(0).toInetAddress());
-            return peer.withRoundTrip(roundTrip.toNanos() / NANOS_PER_MILLI);
-        } catch (IOException e) {
-            return peer;
-        }
-    }
-
-    private static PeerStatus peer(Member member, Netmap netmap, ObservedWireGuardState actual, PathReport paths) {
-        ObservedPeerState main = find(actual.main(), member, InterfaceSlot.MAIN);
-        ObservedPeerState spare = find(actual.spare(), member, InterfaceSlot.SPARE);
-        boolean onSpare = member.addresses().stream()
-                .anyMatch(address ->
-                        actual.spare().routes().keySet().stream().anyMatch(prefix -> prefix.contains(address)));
-        ObservedPeerState active = onSpare ? spare : main;
-        InterfaceSlot slot = onSpare ? InterfaceSlot.SPARE : InterfaceSlot.MAIN;
-        return new PeerStatus(
-                member.id(),
-                member.name(),
-                member.role(),
-                member.addresses(),
-                slot,
-                paths.connection(member.id())
-                        .map(PathReport.Connection::relay)
-                        .flatMap(netmap::member)
-                        .map(Member::name)
-                        .orElse(via(member, netmap, onSpare ? actual.spare() : actual.main(), slot)),
-                active == null ? null : active.remoteEndpoint(),
-                active == null ? null : active.lastHandshake(),
-                bytes(main, spare, true),
-                bytes(main, spare, false),
-                null);
-    }
-
-    /**
-     * Returns the relay that carries traffic to a node. Derived from WireGuard's allowed IPs; null if there is none.
-     */
-    private static @Nullable NodeName via(
-            Member member, Netmap netmap, ObservedInterfaceState state, InterfaceSlot slot) {
-        if (member.addresses().isEmpty()) {
-            return null;
-        }
-        Address address = member.addresses().get(0);
-        Member nextHop = member;
-        int longestPrefix = -1;
-        for (Member candidate : netmap.members()) {
-            ObservedPeerState entry = find(state, candidate, slot);
-            for (Prefix prefix : entry == null ? Set.<Prefix>of() : entry.allowedIps()) {
-                if (prefix.length() > Math.max(0, longestPrefix)
-                        && prefix.isV4() == address.isV4()
-                        && prefix.contains(address)) {
-                    longestPrefix = prefix.length();
-                    nextHop = candidate;
-                }
-            }
-        }
-        return nextHop.id().equals(member.id()) ? null : nextHop.name();
-    }
-
-    private static @Nullable ObservedPeerState find(ObservedInterfaceState state, Member member, InterfaceSlot slot) {
-        return state.peers().get(member.keys().key(slot));
-    }
-
-    private static long bytes(@Nullable ObservedPeerState main, @Nullable ObservedPeerState spare, boolean received) {
-        return Stream.concat(Stream.ofNullable(main), Stream.ofNullable(spare))
-                .mapToLong(peer -> received ? peer.receivedBytes() : peer.sentBytes())
-                .sum();
     }
 }

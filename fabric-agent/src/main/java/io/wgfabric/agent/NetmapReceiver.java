@@ -11,12 +11,14 @@ import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.wire.ApiProblemType;
+import io.wgfabric.core.wire.ProbeMessages.ProbeInstruction;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Receives netmaps and this node's membership status from the managers. Readable from any thread. */
@@ -35,6 +37,7 @@ final class NetmapReceiver implements AutoCloseable {
     private volatile @Nullable String quarantineReason;
     private volatile boolean awaitingApproval;
     private volatile Runnable onStream = () -> {};
+    private volatile Consumer<ProbeInstruction> probeListener = instruction -> {};
 
     /** @param onChange called when the netmap changes, or the node is quarantined or removed */
     NetmapReceiver(
@@ -116,6 +119,10 @@ final class NetmapReceiver implements AutoCloseable {
         onStream = listener;
     }
 
+    void setProbeListener(Consumer<ProbeInstruction> listener) {
+        probeListener = listener;
+    }
+
     boolean isQuarantined() {
         return quarantineReason != null;
     }
@@ -184,6 +191,11 @@ final class NetmapReceiver implements AutoCloseable {
                 LOGGER.log(Level.ERROR, e.getMessage());
             }
             return false;
+        }
+
+        @Override
+        public void onProbe(ProbeInstruction instruction) {
+            probeListener.accept(instruction);
         }
 
         @Override

@@ -188,6 +188,12 @@ final class PathCoordinator implements PeerConnectionManager.Listener {
         }
     }
 
+    /** Returns whether this node should use relays, but reaches none. Thread-safe. */
+    boolean lacksRelay() {
+        PeerConnectionManager manager = connections;
+        return manager != null && RelayStatus.allUnreachable(manager.relayStatus());
+    }
+
     /** Returns this node's WireGuard endpoint as each relay sees it. Thread-safe. */
     List<Endpoint> reflexiveEndpoints() {
         PeerConnectionManager manager = connections;

@@ -116,6 +116,9 @@ final class ReconcileLoop {
 
     private String lastRoutingError = "";
 
+    /** Whether the last full pass, which alone updates the tunnel reports, found all paths idle. */
+    private boolean reportedIdle;
+
     /** The cached state of the WireGuard interfaces, excluding peers; null if it must be read again. */
     private @Nullable ObservedWireGuardState cachedLinks;
 
@@ -205,8 +208,8 @@ final class ReconcileLoop {
             if (netmap == null || self == null) {
                 return ReconcileScheduler.RESYNC_INTERVAL;
             }
-            PeerSubset subset =
-                    scope.next(netmap, self, coordinator.takeUnsettled(netmap), paths.isIdle(), clock.nanoTime());
+            PeerSubset subset = scope.next(
+                    netmap, self, coordinator.takeUnsettled(netmap), paths.isIdle() && reportedIdle, clock.nanoTime());
             if (subset != null && subset.idle()) {
                 coordinator.reportRelayChange(clock.instant());
                 // Another program may have rewritten the hosts file.
@@ -225,6 +228,9 @@ final class ReconcileLoop {
             return scheduleNext(pass, desired, plan, progressed);
         } catch (NetworkConfigException | IOException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
+            if (e instanceof NetworkConfigException) {
+                reporter.health().onBackendFailure(String.valueOf(e.getMessage()));
+            }
             return ReconcileScheduler.RETRY_DELAY;
         } catch (RuntimeException e) {
             // This is the only thread that reconciles the tunnels, so it must survive a failed pass.
@@ -396,6 +402,7 @@ final class ReconcileLoop {
         try {
             tunnel.apply(plan.changes());
             paths.commit();
+            reporter.health().onBackendSuccess();
         } finally {
             applyLeakGuardAndRoutes(routeConfig);
         }
@@ -444,6 +451,7 @@ final class ReconcileLoop {
         PathReport connections = coordinator.report(pass.now());
         PeerStats stats =
                 full ? PeerStats.of(netmap, paths.selected(), connections, pass.actual(), pass.now()) : before.stats();
+        reportedIdle = full ? paths.isIdle() : reportedIdle;
         Instant observedAt = full ? pass.now() : before.observedAt();
         ReconcileStatus after = before.after(netmap.stateVersion(), plan, stats, observedAt);
         reporter.report(after, netmap.members().stream().anyMatch(Member::isMoving));

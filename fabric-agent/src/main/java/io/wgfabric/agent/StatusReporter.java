@@ -4,11 +4,13 @@ import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.firewall.PacketFilterStatus;
 import io.wgfabric.agent.metrics.PeerStatusSampler;
+import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.routing.SubnetReachabilityChecker;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.TunnelPath;
 import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.netmap.Netmap;
@@ -26,6 +28,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -56,6 +60,9 @@ final class StatusReporter {
     /** The number of heartbeats between diagnostic runs. Each run queries STUN and checks for traffic leaks. */
     private static final int DIAGNOSTICS_PERIOD = 12;
 
+    /** The most peers that a node without a relay pings to learn whether it is isolated. */
+    private static final int MAX_ISOLATION_PINGS = 8;
+
     private final NodeId node;
     private final Supplier<String> backend;
     private final ControlPlaneClient client;
@@ -68,6 +75,7 @@ final class StatusReporter {
     private final ScheduledExecutorService executor;
     private final InstantSource clock;
     private final Instant startedAt;
+    private final DataPlaneHealth health;
 
     // This field and the next are written only by the reconcile thread.
     private volatile ReconcileStatus status = ReconcileStatus.NONE;
@@ -88,6 +96,7 @@ final class StatusReporter {
     private HeartbeatResponse.@Nullable MonitoringAssignment duty;
 
     private boolean reportExitSubnets;
+    private boolean reportHealth;
     private boolean warnedUnreachable;
     private boolean heartbeatScheduled;
 
@@ -116,6 +125,8 @@ final class StatusReporter {
         this.executor = executor;
         this.clock = clock;
         startedAt = clock.instant();
+        health = new DataPlaneHealth(
+                clock, task -> Agent.daemonThread(task, "fabric-probe").start(), this::reachesPeer);
     }
 
     void start() {
@@ -133,6 +144,22 @@ final class StatusReporter {
                 heartbeatNow();
             }
         });
+    }
+
+    DataPlaneHealth health() {
+        return health;
+    }
+
+    /** Pings a random sample of the peers until one answers. A node without peers has nothing to reach. */
+    private boolean reachesPeer() {
+        Netmap netmap = receiver.netmap();
+        List<Netmap.Member> peers = new ArrayList<>(netmap == null ? List.of() : netmap.agents());
+        peers.removeIf(peer -> peer.id().equals(node) || peer.addresses().isEmpty());
+        Collections.shuffle(peers);
+        return peers.isEmpty()
+                || peers.stream()
+                        .limit(MAX_ISOLATION_PINGS)
+                        .anyMatch(peer -> PingProber.isAnswered(peer.addresses().get(0)));
     }
 
     ReconcileStatus status() {
@@ -195,7 +222,10 @@ final class StatusReporter {
             return;
         }
         try {
-            boolean skip = periodic && suppressor.trySkip(receiver.currentStream(), this::stableStatus);
+            health.update(paths.lacksRelay(), status.stats().reports());
+            boolean pairsReported = !reportPeers || sampler.hasReported(reportablePairs(status));
+            boolean skip =
+                    periodic && pairsReported && suppressor.trySkip(receiver.currentStream(), this::stableStatus);
             if ((!skip || suppressor.isHalfway()) && renewer.renewIfDue()) {
                 receiver.reopen();
             }
@@ -224,6 +254,7 @@ final class StatusReporter {
         } catch (ControlPlaneException e) {
             LOGGER.log(Level.DEBUG, "Failed to send a heartbeat: {0}", e.getMessage());
             warnIfUnreachable(e);
+            health.resetIsolation();
             paths.verifyRelays();
             if (e.is(ApiProblemType.CERTIFICATE_EXPIRED)) {
                 renewer.markExpired();
@@ -292,21 +323,24 @@ final class StatusReporter {
                 && !gateway.isMissingKeys();
     }
 
-    /** Builds a heartbeat without the constantly changing counters and ages. Used to detect status changes. */
+    /** Builds a heartbeat without the traffic counters and tunnel reports. Used to detect status changes. */
     private Heartbeat stableStatus() {
-        ReconcileStatus current = status;
-        List<TunnelStatus> tunnels = current.stats().reports().stream()
-                .map(pair -> new TunnelStatus(pair.other(), null, pair.via()))
-                .limit(Heartbeat.MAX_PAIRS)
-                .toList();
-        return buildHeartbeat(current, null, tunnels);
+        return buildHeartbeat(status, null, null);
+    }
+
+    private List<TunnelStatus> reportablePairs(ReconcileStatus current) {
+        List<TunnelStatus> pairs = current.stats().reports();
+        return reportHealth
+                ? pairs
+                : pairs.stream()
+                        .filter(pair -> pair.path() != TunnelPath.RELAYED)
+                        .toList();
     }
 
     private Heartbeat buildHeartbeat() {
         ReconcileStatus current = status;
-        List<TunnelStatus> pairs = current.stats().reports();
         return buildHeartbeat(
-                current, current.stats().traffic(), reportPeers ? sampler.next(pairs, suppressor.isIdle()) : null);
+                current, current.stats().traffic(), reportPeers ? sampler.next(reportablePairs(current)) : null);
     }
 
     private Heartbeat buildHeartbeat(
@@ -339,7 +373,8 @@ final class StatusReporter {
                                 .limit(Heartbeat.MAX_EXIT_SUBNETS)
                                 .toList()
                         : null,
-                null);
+                null,
+                reportHealth ? health.failure() : null);
     }
 
     private void scheduleHeartbeat(Duration delay) {
@@ -372,6 +407,7 @@ final class StatusReporter {
         HeartbeatResponse response =
                 JsonRecordCodec.readResponse(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
         duty = response.duty();
+        reportHealth = Boolean.TRUE.equals(response.reportHealth());
         reportExitSubnets = Boolean.TRUE.equals(response.reportExitSubnets());
         gateway.setDialTargets(duty == null ? List.of() : duty.calls());
         endpoints.onObserved(manager, response.seen());

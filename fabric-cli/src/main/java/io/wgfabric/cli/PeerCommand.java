@@ -12,6 +12,7 @@ import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.cli.admin.NodeCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.output.ConfirmationPrompt;
@@ -32,6 +33,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.logging.Level;
@@ -104,14 +106,21 @@ final class PeerCommand {
 
     @Command(
             name = "status",
-            description = "Show this node's interface and tunnels. Does not contact a manager.",
-            footer = "  fabric peer status -o json")
+            description = "Show this node's interface and the path to each peer: idle, direct, relayed, through a hub,"
+                    + " or unreachable. Does not contact a manager.",
+            footer = {"  fabric peer status -o json", "  fabric peer status --probe"})
     static final class StatusCommand implements Callable<Integer> {
         @Mixin
         private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
         @Mixin
         private OutputPrinter printer = new OutputPrinter();
+
+        @Option(
+                names = "--probe",
+                description =
+                        "Ping every peer, which wakes idle tunnels. Default: ping only the peers that are in use.")
+        private boolean probe;
 
         private @Nullable LocalNodeStore runningNode;
 
@@ -127,12 +136,13 @@ final class PeerCommand {
         @Override
         public Integer call() throws IOException {
             LocalNodeStore store = runningNode == null ? nodeOptions.store() : runningNode;
-            LocalNodeStatus observed = LocalNodeStatus.read(store).withRoundTrips();
-            LocalNodeStatus status =
-                    observed.role() == NodeRole.PEER && LocalCliSocketServer.isStopped(store.directory())
-                            ? observed.withWarning(
-                                    "the agent is not running, so this node gets no updates; start it with 'fabric peer run'")
-                            : observed;
+            boolean stopped =
+                    store.identity().role() == NodeRole.PEER && LocalCliSocketServer.isStopped(store.directory());
+            LocalNodeStatus observed = LocalNodeStatus.read(store, !stopped, probe);
+            LocalNodeStatus status = stopped
+                    ? observed.withWarning(
+                            "the agent is not running, so this node gets no updates; start it with 'fabric peer run'")
+                    : observed;
             printer.printValue(status, () -> format(status, Instant.now(), printer.isWide()));
             return 0;
         }
@@ -160,8 +170,8 @@ final class PeerCommand {
                 List<Object> row = new ArrayList<>(List.of(
                         peer.name(),
                         peer.addresses().isEmpty() ? "-" : peer.addresses().get(0),
-                        peer.via() == null ? "direct" : "via " + peer.via(),
-                        peer.endpoint() == null ? "-" : peer.endpoint(),
+                        peer.path().text(),
+                        formatEndpoint(peer),
                         peer.lastHandshake() == null ? "-" : formatAge(Duration.between(peer.lastHandshake(), now)),
                         bytes(peer.receivedBytes()) + "/" + bytes(peer.sentBytes()),
                         peer.roundTripMillis() == null
@@ -194,6 +204,14 @@ final class PeerCommand {
                 out.append("\nWARNING: ").append(warning).append('\n');
             }
             return out.toString();
+        }
+
+        private static String formatEndpoint(LocalNodeStatus.PeerStatus peer) {
+            TunnelStatus.Transport transport = peer.transport();
+            if (peer.via() != null) {
+                return "via " + peer.via() + (transport == null ? "" : " (" + transport + ")");
+            }
+            return Objects.toString(peer.endpoint(), "-");
         }
 
         private static String join(List<?> items, String separator) {
@@ -244,7 +262,7 @@ final class PeerCommand {
                 paramLabel = "CIDR",
                 split = ",",
                 description = "Comma-separated subnets to advertise, replacing the current ones. Also accepts the"
-                        + " keywords 'hub' (offer to relay traffic between other nodes) and 'none'"
+                        + " keywords 'hub' (offer to forward traffic between other nodes) and 'none'"
                         + " (advertise nothing).")
         private List<String> routes = List.of();
 
@@ -286,7 +304,7 @@ final class PeerCommand {
                         + String.join(",", subnets));
             }
             if (hub) {
-                nodeOptions.println(name + " now offers to relay traffic as a hub."
+                nodeOptions.println(name + " now offers to forward traffic as a hub."
                         + " To approve, an operator runs: fabric node hub " + name);
             }
             return 0;

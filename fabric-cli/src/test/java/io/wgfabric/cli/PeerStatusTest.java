@@ -13,6 +13,8 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.TunnelPath;
+import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.cli.output.TableCellFormatter;
 import java.time.Instant;
 import java.util.List;
@@ -31,7 +33,9 @@ class PeerStatusTest {
                 NodeRole.PEER,
                 List.of(Address.parse("100.64.0." + number)),
                 InterfaceSlot.MAIN,
+                via == null ? TunnelPath.DIRECT : TunnelPath.RELAYED,
                 via == null ? null : new NodeName(via),
+                via == null ? null : TunnelStatus.Transport.TLS,
                 via == null ? Endpoint.parse("203.0.113.10:51820") : null,
                 via == null ? NOW.minusSeconds(12) : null,
                 1_234_567,
@@ -59,14 +63,14 @@ class PeerStatusTest {
 
     @Test
     void showsPathOfEachPeerWithinEightyColumns() {
-        LocalNodeStatus status = status(null, peer("web-1", 2, null), peer("web-2", 3, "hub-1"));
+        LocalNodeStatus status = status(null, peer("web-1", 2, null), peer("web-2", 3, "m1"));
         List<String> lines =
                 PeerCommand.StatusCommand.format(status, NOW).lines().skip(3).toList();
         assertEquals(
                 List.of(
-                        "PEER    ADDRESS      PATH        ENDPOINT             AGE   IN/OUT     RTT",
-                        "web-1   100.64.0.2   direct      203.0.113.10:51820   12s   1.2M/999   0.4ms",
-                        "web-2   100.64.0.3   via hub-1   -                    -     1.2M/999   0.4ms"),
+                        "PEER    ADDRESS      PATH      ENDPOINT             AGE   IN/OUT     RTT",
+                        "web-1   100.64.0.2   direct    203.0.113.10:51820   12s   1.2M/999   0.4ms",
+                        "web-2   100.64.0.3   relayed   via m1 (TLS)         -     1.2M/999   0.4ms"),
                 lines);
         assertTrue(lines.stream().allMatch(line -> line.length() <= 80));
     }

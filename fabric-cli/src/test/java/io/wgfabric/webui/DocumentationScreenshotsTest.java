@@ -18,11 +18,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import javax.imageio.IIOImage;
 import javax.imageio.ImageIO;
 import javax.imageio.ImageWriteParam;
 import javax.imageio.ImageWriter;
 import javax.imageio.stream.ImageOutputStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -90,12 +92,16 @@ class DocumentationScreenshotsTest {
         return new IndexColorModel(8, colors.length, colors, 0, false, -1, DataBuffer.TYPE_BYTE);
     }
 
-    private static TunnelStatus pairReport(String name, String other, NodeId otherId, NodeId relay) {
+    private static @Nullable TunnelStatus pairReport(String name, String other, NodeId otherId, NodeId relay) {
         boolean involvesManager = name.startsWith("m") || other.startsWith("m");
         boolean differentSites = name.startsWith("berlin") != other.startsWith("berlin");
         long hash = hash(name.compareTo(other) < 0 ? name + other : other + name);
+        boolean involvesServer = Stream.of(name, other).anyMatch(node -> node.endsWith("1") && !node.startsWith("m"));
+        if (!involvesServer && Math.floorMod(hash >>> 16, 12) != 0) {
+            return null;
+        }
         if (!involvesManager && differentSites && Math.floorMod(hash, 5) != 0) {
-            return TunnelStatus.relayed(otherId, relay);
+            return TunnelStatus.relayed(otherId, relay, TunnelStatus.Transport.UDP);
         }
         return TunnelStatus.direct(otherId, Math.floorMod(hash >>> 8, 125L));
     }
@@ -129,7 +135,11 @@ class DocumentationScreenshotsTest {
             for (String name : List.of("berlin-1", "berlin-2", "paris-1")) {
                 fabric.nodes.join(name, fabric.createToken(1));
             }
-            assertThat(page.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
+            assertThat(page.locator("line.pair")).hasCount(15);
+            assertThat(page.locator(".dot.online")).hasCount(6);
+            for (String state : List.of("idle", "direct", "relayed")) {
+                assertThat(page.locator("line.pair." + state)).not().hasCount(0);
+            }
             capture(page, "overview-6");
             assertEquals(List.of(), browser.consoleErrors());
         }
@@ -150,7 +160,7 @@ class DocumentationScreenshotsTest {
             assertThat(page.locator("main")).containsText("berlin-7 went offline");
             BrowserTestActions.navigate(page, "Mesh");
             page.waitForCondition(
-                    () -> page.locator(".cell.unknown").count() == 0
+                    () -> page.locator(".cell.unreachable").count() == 1
                             && page.locator(".cell.relayed").count() == 1,
                     new Page.WaitForConditionOptions().setTimeout(TIMEOUT_MILLIS));
             page.setViewportSize(1280, 1060);

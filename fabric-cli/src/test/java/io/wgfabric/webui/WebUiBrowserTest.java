@@ -329,8 +329,8 @@ class WebUiBrowserTest {
                                         .formatted(
                                                 NodeId.of(number),
                                                 number,
-                                                number == 8 ? "relayed" : "direct",
-                                                number == 999 ? 900 : 30)))));
+                                                number == 8 ? "relayed" : number == 999 ? "unreachable" : "direct",
+                                                30)))));
 
         BrowserTestActions.navigate(page, "Mesh");
         assertThat(page.locator(".picture")).containsText("Too many nodes to display (1000)");
@@ -338,8 +338,8 @@ class WebUiBrowserTest {
 
         Locator rows = page.getByRole(AriaRole.REGION).first().locator("tbody tr");
         assertThat(rows).hasCount(150);
-        assertThat(rows.first()).containsText("p7 – p999no session15 min ago");
-        assertThat(rows.nth(1)).containsText("p7 – p8relayed via p1");
+        assertThat(rows.first()).containsText("p7 – p999unreachable");
+        assertThat(rows.nth(1)).containsText("p7 – p8relayed via p1 (UDP)");
         assertThat(page.locator("caption").first()).containsText("Least healthy first (849 more not shown)");
         assertFalse(requestedPaths.contains("/v1/mesh/pairs"), requestedPaths.toString());
     }

@@ -5,6 +5,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.SignedNetmapDelta;
+import io.wgfabric.core.wire.ProbeMessages.ProbeInstruction;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -64,6 +65,9 @@ public final class NetmapStreamClient implements AutoCloseable {
         /** Called when this node is awaiting approval. The stream stays open and reports the approval. */
         void onPending(String message);
 
+        /** Called when an operator wants this node to ping a peer. Must not block. */
+        void onProbe(ProbeInstruction instruction);
+
         /**
          * Called when a manager rejects this node. For example, the node may not be an active member.
          *
@@ -79,6 +83,7 @@ public final class NetmapStreamClient implements AutoCloseable {
             @Nullable List<String> deltas,
             @Nullable String pending,
             @Nullable Long ping,
+            @Nullable ProbeInstruction probe,
             @Nullable String gone,
             @Nullable Long epoch,
             @Nullable Long revision) {
@@ -221,6 +226,9 @@ public final class NetmapStreamClient implements AutoCloseable {
         }
         if (event.pending() != null) {
             listener.onPending(event.pending());
+        }
+        if (event.probe() != null) {
+            listener.onProbe(event.probe());
         }
         if (event.gone() != null) {
             var unused = listener.onRejected("node-" + event.gone().split(":", 2)[0], event.gone(), event.asOf());

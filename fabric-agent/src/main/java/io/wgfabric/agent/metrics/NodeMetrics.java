@@ -2,6 +2,7 @@ package io.wgfabric.agent.metrics;
 
 import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.TunnelPath;
 import io.wgfabric.api.node.TunnelStatus;
 import java.time.Instant;
 import java.util.Collections;
@@ -71,16 +72,17 @@ public record NodeMetrics(
 
     private void appendPeerMetrics(MetricsText out) {
         List<TunnelStatus> reports = stats.reports();
-        long relayed = reports.stream().filter(pair -> pair.via() != null).count();
         List<Long> handshakeAges = reports.stream()
                 .map(TunnelStatus::handshakeSeconds)
                 .filter(Objects::nonNull)
                 .toList();
-        int direct = handshakeAges.size();
-        out.header("peers", "gauge", "Number of peers by path: direct, relayed, or none (no handshake yet)");
-        out.sample("peers{path=\"direct\"}", direct);
-        out.sample("peers{path=\"relayed\"}", relayed);
-        out.sample("peers{path=\"none\"}", reports.size() - direct - relayed);
+        out.header("peers", "gauge", "Number of peers by path: idle, direct, relayed, hub or unreachable");
+        for (TunnelPath path : TunnelPath.values()) {
+            long count = path == TunnelPath.IDLE
+                    ? stats.idlePeers()
+                    : reports.stream().filter(pair -> pair.path() == path).count();
+            out.sample("peers{path=\"" + path.text() + "\"}", count);
+        }
         out.gauge("active_peers", "Number of peers with a handshake in the last three minutes", stats.livePeers());
         out.timestamp(
                 "oldest_handshake",

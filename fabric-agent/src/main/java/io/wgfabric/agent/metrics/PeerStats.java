@@ -1,5 +1,6 @@
 package io.wgfabric.agent.metrics;
 
+import io.wgfabric.agent.paths.PathPhase;
 import io.wgfabric.agent.paths.PathReport;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,9 +27,10 @@ import org.jspecify.annotations.Nullable;
  * @param livePeers the number of peers with a live session on the main interface
  * @param traffic null until the interfaces have been read
  * @param reports one report per peer that is not idle, in netmap order
+ * @param idlePeers the number of peers without a report
  */
-public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<TunnelStatus> reports) {
-    public static final PeerStats NONE = new PeerStats(0, null, List.of());
+public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<TunnelStatus> reports, int idlePeers) {
+    public static final PeerStats NONE = new PeerStats(0, null, List.of(), 0);
 
     public PeerStats {
         reports = List.copyOf(reports);
@@ -45,22 +48,45 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
         for (Netmap.Member member : netmap.members()) {
             PeerPath path = paths.get(member.id());
             PathReport.Connection connection = active.get(member.id());
-            NodeId via = path instanceof PeerPath.ViaHub viaHub
-                    ? viaHub.hub()
-                    : connection == null ? null : connection.relay();
-            if (via != null && !via.equals(member.id())) {
-                reports.add(TunnelStatus.relayed(member.id(), via));
-            } else if (path instanceof PeerPath.Direct || connection != null) {
-                Stream<ObservedPeerState> entries = Stream.of(
-                                actual.main().peers().get(member.keys().main()),
-                                actual.spare().peers().get(member.keys().spare()))
-                        .filter(Objects::nonNull);
-                LongSummaryStatistics ages = handshakeAges(entries, now);
-                reports.add(TunnelStatus.direct(member.id(), ages.getCount() == 0 ? null : ages.getMin()));
+            if (path instanceof PeerPath.ViaHub viaHub && !viaHub.hub().equals(member.id())) {
+                PathReport.Connection toHub = active.get(viaHub.hub());
+                reports.add(
+                        toHub != null && toHub.phase() == PathPhase.UNREACHABLE
+                                ? TunnelStatus.unreachable(member.id())
+                                : TunnelStatus.viaHub(member.id(), viaHub.hub()));
+            } else if (path instanceof PeerPath.Direct) {
+                reports.add(TunnelStatus.direct(member.id(), sessionAge(member, actual, now)));
+            } else if (path != null && connection != null) {
+                report(connection, connections, sessionAge(member, actual, now)).ifPresent(reports::add);
             }
         }
         PeerStats totals = of(actual, now);
-        return new PeerStats(totals.livePeers, totals.traffic, reports);
+        return new PeerStats(totals.livePeers, totals.traffic, reports, paths.size() - reports.size());
+    }
+
+    /** Returns the report on an on-demand connection, or empty while it is being set up. */
+    private static Optional<TunnelStatus> report(
+            PathReport.Connection connection, PathReport paths, @Nullable Long sessionAge) {
+        NodeId peer = connection.peer();
+        return switch (connection.phase()) {
+            case IDLE, CONNECTING -> Optional.empty();
+            case DIRECT -> Optional.ofNullable(sessionAge).map(age -> TunnelStatus.direct(peer, age));
+            case RELAYED ->
+                Optional.ofNullable(connection.relay())
+                        .map(relay -> TunnelStatus.relayed(peer, relay, paths.transportTo(relay)));
+            case UNREACHABLE -> Optional.of(TunnelStatus.unreachable(peer));
+        };
+    }
+
+    /** Returns the age in seconds of the newest live session with a peer, or null if there is none. */
+    private static @Nullable Long sessionAge(Netmap.Member member, ObservedWireGuardState actual, Instant now) {
+        Stream<ObservedPeerState> entries = Stream.of(
+                        actual.main().peers().get(member.keys().main()),
+                        actual.spare().peers().get(member.keys().spare()))
+                .filter(Objects::nonNull)
+                .filter(entry -> entry.isLive(now));
+        LongSummaryStatistics ages = handshakeAges(entries, now);
+        return ages.getCount() == 0 ? null : ages.getMin();
     }
 
     /** Returns statistics aggregated over all WireGuard peers. The result has no per-peer reports. */
@@ -78,7 +104,7 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
                 liveAges.getCount() == 0 ? null : liveAges.getMax(),
                 peers.stream().mapToLong(ObservedPeerState::receivedBytes).sum(),
                 peers.stream().mapToLong(ObservedPeerState::sentBytes).sum());
-        return new PeerStats((int) live, traffic, List.of());
+        return new PeerStats((int) live, traffic, List.of(), 0);
     }
 
     /** Summarizes the ages of the last handshakes in seconds. A handshake in the future has age 0. */

@@ -5,62 +5,51 @@ import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the peer status reports to include in each heartbeat. This keeps heartbeats small. A heartbeat includes
- * changed peers, plus a round-robin share of all peers in case a manager missed a report. Managers extrapolate
- * handshake ages between reports. Not thread-safe.
+ * Selects the tunnel reports for each heartbeat. If they do not all fit, it sends consecutive ranges that overlap, so
+ * that a manager can infer which tunnels have gone idle; see {@link Heartbeat#pairs}. Not thread-safe.
  */
 public final class PeerStatusSampler {
-    /** The number of heartbeats needed to report every peer's status once. Very many peers need more. */
-    static final int HEARTBEATS_PER_CYCLE = 4;
+    private List<TunnelStatus> previous = List.of();
 
-    private Map<NodeId, TunnelStatus> reported = new HashMap<>();
-    private int cursor;
+    /** The number of reports to send until the managers know the latest change. */
+    private int remaining;
 
-    /**
-     * Returns the per-peer reports to include in the next heartbeat.
-     *
-     * @param all all reports, in a stable order
-     * @param afterIdle whether heartbeats were skipped before this one, in which case it covers a full cycle
-     */
-    public List<TunnelStatus> next(List<TunnelStatus> all, boolean afterIdle) {
-        int size = all.size();
-        int from = size == 0 ? 0 : cursor % size;
-        List<TunnelStatus> rotated = new ArrayList<>(all);
-        Collections.rotate(rotated, -from);
-        int batchSize = afterIdle ? size : (size + HEARTBEATS_PER_CYCLE - 1) / HEARTBEATS_PER_CYCLE;
-        List<TunnelStatus> selected = new ArrayList<>(rotated.subList(0, batchSize));
-        rotated.subList(batchSize, size).stream().filter(this::hasChanged).forEach(selected::add);
-        if (selected.size() > Heartbeat.MAX_PAIRS) {
-            // Too many changes to fit. Fall back to pure round-robin, so that no peer is starved.
-            batchSize = Heartbeat.MAX_PAIRS;
-            selected = rotated.subList(0, batchSize);
+    private @Nullable NodeId lastSent;
+
+    /** Returns the reports for the next heartbeat, given all of them in the order of peer IDs. */
+    public List<TunnelStatus> next(List<TunnelStatus> all) {
+        remaining = Math.max(0, (hasChanged(all) ? all.size() : remaining) - (Heartbeat.MAX_PAIRS - 1));
+        previous = all;
+        if (all.size() < Heartbeat.MAX_PAIRS) {
+            return all;
         }
-        cursor = from + batchSize;
-        Map<NodeId, TunnelStatus> updated = new HashMap<>();
-        all.stream().filter(pair -> !hasChanged(pair)).forEach(pair -> updated.put(pair.other(), pair));
-        selected.forEach(pair -> updated.put(pair.other(), pair));
-        reported = updated;
-        return selected;
+        NodeId cursor = lastSent;
+        long sent = all.stream()
+                .filter(report -> cursor != null && report.other().compareTo(cursor) <= 0)
+                .count();
+        List<TunnelStatus> rotated = new ArrayList<>(all);
+        Collections.rotate(rotated, 1 - (int) sent);
+        lastSent = rotated.get(Heartbeat.MAX_PAIRS - 1).other();
+        return List.copyOf(rotated.subList(0, Heartbeat.MAX_PAIRS));
     }
 
-    /**
-     * Returns whether a tunnel's status has changed since the last report. A new path or a new handshake counts as a
-     * change.
-     */
-    private boolean hasChanged(TunnelStatus report) {
-        TunnelStatus previous = reported.get(report.other());
-        if (previous == null) {
-            return true;
-        }
-        Long previousAge = previous.handshakeSeconds();
-        Long age = report.handshakeSeconds();
-        return !Objects.equals(previous.via(), report.via())
-                || (previousAge == null ? age != null : age == null || age < previousAge);
+    /** Returns whether the paths in all of these reports have been sent. Handshake ages do not count. */
+    public boolean hasReported(List<TunnelStatus> all) {
+        return remaining == 0 && !hasChanged(all);
+    }
+
+    private boolean hasChanged(List<TunnelStatus> all) {
+        return all.size() != previous.size()
+                || IntStream.range(0, all.size())
+                        .anyMatch(i -> !withoutAge(all.get(i)).equals(withoutAge(previous.get(i))));
+    }
+
+    private static TunnelStatus withoutAge(TunnelStatus report) {
+        return report.handshakeSeconds() == null ? report : TunnelStatus.direct(report.other(), 0L);
     }
 }

@@ -4,6 +4,7 @@ import io.wgfabric.agent.relay.RelayStatus;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.TunnelStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -52,5 +53,12 @@ public record PathReport(
         return connections.stream()
                 .filter(connection -> connection.peer().equals(peer))
                 .findFirst();
+    }
+
+    /** Returns the protocol with which this node reaches a relay. */
+    public TunnelStatus.Transport transportTo(NodeId relay) {
+        boolean tls = relays.stream()
+                .anyMatch(status -> status.node().equals(relay) && status.transport() == RelayStatus.Transport.TLS);
+        return tls ? TunnelStatus.Transport.TLS : TunnelStatus.Transport.UDP;
     }
 }

@@ -56,6 +56,9 @@ public final class PathSelector implements AutoCloseable {
     /** How long a check from a peer outweighs the managers' list, which follows an upgrade with a delay. */
     private static final long CHECK_PROOF_MILLIS = 60_000;
 
+    /** How long a path may answer checks without a WireGuard session. Allows for one repeated handshake. */
+    private static final long HANDSHAKE_MILLIS = 6_000;
+
     /**
      * The inputs of a path selection.
      *
@@ -94,6 +97,9 @@ public final class PathSelector implements AutoCloseable {
 
     /** The connection that carries each on-demand peer's traffic, if it is not idle. */
     private final Map<NodeId, Snapshot> active = new TreeMap<>();
+
+    /** The peers with a WireGuard session. Checks prove only that a peer's agent is reachable. */
+    private final Set<NodeId> withSession = new HashSet<>();
 
     /** The static peers without a direct session. */
     private final Set<NodeId> unconnected = new HashSet<>();
@@ -244,6 +250,11 @@ public final class PathSelector implements AutoCloseable {
         } else if (mainIsActive) {
             active.put(peer.id(), main);
         }
+        if (input.isLive(peer, InterfaceSlot.MAIN) || input.isLive(peer, InterfaceSlot.SPARE)) {
+            withSession.add(peer.id());
+        } else {
+            withSession.remove(peer.id());
+        }
         PublicKey own = input.keys().apply(InterfaceSlot.MAIN).publicKey();
         return new PeerPath.OnDemand(
                 endpoint(input, peer, InterfaceSlot.MAIN, main),
@@ -370,6 +381,7 @@ public final class PathSelector implements AutoCloseable {
         selected.keySet().removeIf(keep.negate());
         active.keySet().removeIf(keep.negate());
         unconnected.removeIf(keep.negate());
+        withSession.removeIf(keep.negate());
         staticPaths.retain(keep);
         hubMonitor.retain(keep);
         if (connections != null) {
@@ -426,10 +438,13 @@ public final class PathSelector implements AutoCloseable {
         List<PathReport.Connection> entries = new ArrayList<>();
         active.forEach((peer, connection) -> {
             PathState state = connection.state();
-            NetworkPath path = state.isConnected() ? state.path() : null;
+            boolean stalled = state.isConnected()
+                    && !withSession.contains(peer)
+                    && connection.millisInPhase() >= HANDSHAKE_MILLIS;
+            NetworkPath path = state.isConnected() && !stalled ? state.path() : null;
             entries.add(new PathReport.Connection(
                     peer,
-                    state.phase(),
+                    stalled ? PathPhase.UNREACHABLE : state.phase(),
                     path instanceof NetworkPath.Relayed relayed ? relayed.relay() : null,
                     path instanceof NetworkPath.Direct direct ? direct.endpoint() : null));
         });

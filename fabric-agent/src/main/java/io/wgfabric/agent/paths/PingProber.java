@@ -1,5 +1,6 @@
 package io.wgfabric.agent.paths;
 
+import io.wgfabric.api.net.Address;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -11,6 +12,9 @@ import java.time.Duration;
 public final class PingProber {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
+    /** Three timeouts outlast the 5 s after which WireGuard repeats a lost handshake. */
+    public static final int ATTEMPTS = 3;
+
     private PingProber() {}
 
     /** Sends one ping and returns the round-trip time, or throws if there is no reply within 2 s. */
@@ -20,5 +24,15 @@ public final class PingProber {
             throw new IOException("ping timed out");
         }
         return Duration.ofNanos(System.nanoTime() - start);
+    }
+
+    /** Sends one ping and returns whether it was answered. */
+    public static boolean isAnswered(Address address) {
+        try {
+            var unused = ping(address.toInetAddress());
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
     }
 }

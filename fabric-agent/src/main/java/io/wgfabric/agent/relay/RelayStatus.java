@@ -2,6 +2,7 @@ package io.wgfabric.agent.relay;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,5 +18,10 @@ public record RelayStatus(
         UDP,
         /** HTTP requests to the manager's HTTPS port, because UDP is blocked. */
         TLS
+    }
+
+    /** Returns whether there are relays, and none of them is reachable. */
+    public static boolean allUnreachable(List<RelayStatus> relays) {
+        return !relays.isEmpty() && relays.stream().allMatch(relay -> relay.transport == Transport.NONE);
     }
 }

@@ -59,7 +59,9 @@ class NodeMetricsTest {
                         TunnelStatus.direct(NodeId.of(1), 12L),
                         TunnelStatus.direct(NodeId.of(2), 90L),
                         TunnelStatus.direct(NodeId.of(3), null),
-                        TunnelStatus.relayed(NodeId.of(4), NodeId.of(1))));
+                        TunnelStatus.viaHub(NodeId.of(4), NodeId.of(1)),
+                        TunnelStatus.relayed(NodeId.of(5), NodeId.of(1), TunnelStatus.Transport.TLS)),
+                6);
 
         assertEquals(
                 Map.ofEntries(
@@ -70,7 +72,9 @@ class NodeMetricsTest {
                         Map.entry("quarantined", "0"),
                         Map.entry("peers{path=\"direct\"}", "2"),
                         Map.entry("peers{path=\"relayed\"}", "1"),
-                        Map.entry("peers{path=\"none\"}", "1"),
+                        Map.entry("peers{path=\"hub\"}", "1"),
+                        Map.entry("peers{path=\"unreachable\"}", "1"),
+                        Map.entry("peers{path=\"idle\"}", "6"),
                         Map.entry("active_peers", "2"),
                         Map.entry("oldest_handshake_timestamp_seconds", "1699999910"),
                         Map.entry("received_bytes_total", "4000000000"),

@@ -9,11 +9,14 @@ import static io.wgfabric.agent.TestFixtures.upInterface;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.wgfabric.agent.paths.PathPhase;
 import io.wgfabric.agent.paths.PathReport;
+import io.wgfabric.agent.relay.RelayStatus;
 import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.TunnelStatus;
@@ -56,7 +59,7 @@ class PeerStatsTest {
                         slot(peer(recent, 10, 1), peer(expired, 20, 2), peer(null, 0, 4)), slot(peer(fresh, 40, 8))),
                 NOW);
 
-        assertEquals(new PeerStats(1, new TrafficStats(3L, 120L, 70, 15), List.of()), stats);
+        assertEquals(new PeerStats(1, new TrafficStats(3L, 120L, 70, 15), List.of(), 0), stats);
     }
 
     @Test
@@ -64,7 +67,7 @@ class PeerStatsTest {
         PeerStats stats =
                 PeerStats.of(new ObservedWireGuardState(slot(peer(null, 0, 92)), ObservedInterfaceState.absent()), NOW);
 
-        assertEquals(new PeerStats(0, new TrafficStats(null, null, 0, 92), List.of()), stats);
+        assertEquals(new PeerStats(0, new TrafficStats(null, null, 0, 92), List.of(), 0), stats);
     }
 
     @Test
@@ -72,7 +75,7 @@ class PeerStatsTest {
         PeerStats stats = PeerStats.of(
                 new ObservedWireGuardState(slot(peer(NOW.plusSeconds(9), 1, 1)), ObservedInterfaceState.absent()), NOW);
 
-        assertEquals(new PeerStats(1, new TrafficStats(0L, 0L, 1, 1), List.of()), stats);
+        assertEquals(new PeerStats(1, new TrafficStats(0L, 0L, 1, 1), List.of(), 0), stats);
     }
 
     @Test
@@ -103,9 +106,40 @@ class PeerStatsTest {
                 List.of(
                         TunnelStatus.direct(NodeId.of(1), 70L),
                         TunnelStatus.direct(NodeId.of(2), 9L),
-                        TunnelStatus.relayed(NodeId.of(3), NodeId.of(1)),
+                        TunnelStatus.viaHub(NodeId.of(3), NodeId.of(1)),
                         TunnelStatus.direct(NodeId.of(4), null)),
                 PeerStats.of(netmap, paths, PathReport.INITIAL, actual, NOW).reports(),
                 "must report every peer but not the local node");
+    }
+
+    @Test
+    void reportsOnDemandPairsByPhaseDespiteRecentHandshakes() {
+        List<Member> members = List.of(member(1), member(2), member(3), member(4), member(5));
+        Endpoint proxy = Endpoint.parse("127.81.0.1:4000");
+        Map<NodeId, PeerPath> paths = new HashMap<>();
+        members.forEach(member -> paths.put(member.id(), new PeerPath.OnDemand(proxy, null, false, false)));
+        ObservedPeerState live = peer(NOW.minusSeconds(9), 1, 1);
+        var actual = new ObservedWireGuardState(slot(live, live, live, live, live), ObservedInterfaceState.absent());
+        NodeId relay = NodeId.of(3);
+        var report = new PathReport(
+                List.of(),
+                List.of(),
+                List.of(new RelayStatus(relay, RelayStatus.Transport.TLS, null)),
+                List.of(
+                        new PathReport.Connection(NodeId.of(2), PathPhase.DIRECT, null, proxy),
+                        new PathReport.Connection(relay, PathPhase.RELAYED, relay, null),
+                        new PathReport.Connection(NodeId.of(4), PathPhase.UNREACHABLE, null, null),
+                        new PathReport.Connection(NodeId.of(5), PathPhase.CONNECTING, null, null)),
+                List.of());
+
+        PeerStats stats = PeerStats.of(netmapOf(1, prefixes("10.0.0.0/16"), members), paths, report, actual, NOW);
+
+        assertEquals(
+                List.of(
+                        TunnelStatus.direct(NodeId.of(2), 9L),
+                        TunnelStatus.relayed(relay, relay, TunnelStatus.Transport.TLS),
+                        TunnelStatus.unreachable(NodeId.of(4))),
+                stats.reports());
+        assertEquals(2, stats.idlePeers());
     }
 }

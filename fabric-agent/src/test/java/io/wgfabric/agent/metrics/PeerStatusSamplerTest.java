@@ -1,15 +1,18 @@
 package io.wgfabric.agent.metrics;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;
-import java.util.ArrayList;
-import java.util.HashSet;
+import java.time.Instant;
 import java.util.List;
-import java.util.Set;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,58 +21,44 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PeerStatusSamplerTest {
     private static List<TunnelStatus> reports(int count) {
         return LongStream.range(0, count)
-                .mapToObj(bits -> TunnelStatus.direct(NodeId.of(bits), bits))
+                .mapToObj(bits -> TunnelStatus.direct(NodeId.of(bits), 1L))
                 .toList();
     }
 
     @Test
-    void reportsAllPeersFirstThenChangedAndRoundRobinPeers() {
+    void onlyPathChangesNeedHeartbeat() {
         PeerStatusSampler sampler = new PeerStatusSampler();
-        List<TunnelStatus> all = new ArrayList<>(reports(Heartbeat.MAX_PAIRS));
-        assertEquals(all, sampler.next(all, false));
+        assertTrue(sampler.hasReported(List.of()));
+        assertEquals(reports(1), sampler.next(reports(1)));
 
-        all.set(20, TunnelStatus.direct(NodeId.of(20), 25L));
-        assertEquals(all.subList(8, 16), sampler.next(all, false), "an aging handshake must not count as a change");
-
-        all.set(1, TunnelStatus.relayed(NodeId.of(1), NodeId.of(2)));
-        all.set(5, TunnelStatus.direct(NodeId.of(5), 0L));
-        all.set(6, TunnelStatus.direct(NodeId.of(6), null));
-        List<TunnelStatus> expected = new ArrayList<>(all.subList(16, 24));
-        expected.addAll(List.of(all.get(1), all.get(5), all.get(6)));
-        assertEquals(expected, sampler.next(all, false));
-        assertEquals(all.subList(24, 32), sampler.next(all, false));
-        assertEquals(all, sampler.next(all, true), "all peers must be reported after an idle period");
-        assertEquals(List.of(), sampler.next(List.of(), false));
+        assertTrue(sampler.hasReported(List.of(TunnelStatus.direct(NodeId.of(0), 99L))));
+        assertFalse(sampler.hasReported(List.of(TunnelStatus.unreachable(NodeId.of(0)))));
+        assertFalse(sampler.hasReported(List.of()));
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 33, 63, 64, 65, 128, 129, 999})
-    void reportsNewPeersInFewestHeartbeatsAndAllPeersEachCycle(int count) {
+    @ValueSource(ints = {1, 31, 32, 33, 62, 63, 64, 129, 999})
+    void managerLearnsExactlyTheActivePairs(int count) {
+        AtomicLong nanos = new AtomicLong();
+        NodePresenceTracker manager = new NodePresenceTracker(() -> Instant.EPOCH.plusNanos(nanos.incrementAndGet()));
+        reports(count).forEach(report -> manager.recordHeartbeat(report.other(), heartbeat(List.of())));
+        NodeId self = NodeId.of(count);
         PeerStatusSampler sampler = new PeerStatusSampler();
-        int minHeartbeats = (count + Heartbeat.MAX_PAIRS - 1) / Heartbeat.MAX_PAIRS;
-        for (int heartbeats : List.of(
-                minHeartbeats,
-                Math.max(minHeartbeats, PeerStatusSampler.HEARTBEATS_PER_CYCLE),
-                Math.max(minHeartbeats, PeerStatusSampler.HEARTBEATS_PER_CYCLE))) {
-            Set<TunnelStatus> reported = new HashSet<>();
-            for (int beat = 0; beat < heartbeats; beat++) {
-                List<TunnelStatus> batch = sampler.next(reports(count), false);
-                assertTrue(batch.size() <= Heartbeat.MAX_PAIRS);
-                reported.addAll(batch);
+        Random random = new Random(count);
+        for (int percent : List.of(100, 90, 50, 0, 70, 95, 3, 100, 0)) {
+            List<TunnelStatus> active = reports(count).stream()
+                    .filter(report -> random.nextInt(100) < percent)
+                    .toList();
+            for (int sent = 0; !sampler.hasReported(active); sent++) {
+                assertTrue(sent <= active.size() / (Heartbeat.MAX_PAIRS - 1), "too many heartbeats");
+                manager.recordHeartbeat(self, heartbeat(sampler.next(active)));
             }
-            assertEquals(count, reported.size());
+            assertEquals(active, manager.pairs(self));
         }
     }
 
-    @Test
-    void reportsAllPeersAfterMeshShrinks() {
-        PeerStatusSampler sampler = new PeerStatusSampler();
-        sampler.next(reports(500), false);
-        sampler.next(reports(500), false);
-        Set<TunnelStatus> reported = new HashSet<>();
-        for (int beat = 0; beat < PeerStatusSampler.HEARTBEATS_PER_CYCLE; beat++) {
-            reported.addAll(sampler.next(reports(40), false));
-        }
-        assertEquals(40, reported.size());
+    private static Heartbeat heartbeat(List<TunnelStatus> pairs) {
+        return new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, pairs)
+                .withOnDemand(true);
     }
 }

@@ -1,22 +1,26 @@
 package io.wgfabric.api.node;
 
 import io.wgfabric.api.common.NodeId;
+import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's report on its tunnel to one peer. The text form is compact because there are many: {@code NODE SECONDS} for
- * a direct path, {@code NODE -} before the first handshake, and {@code NODE via NODE} for a relayed path.
+ * A node's report on its tunnel to one peer. Idle tunnels are not reported. The text form is compact because there are
+ * many: {@code NODE SECONDS} for a direct path, {@code NODE udp RELAY} or {@code NODE tls RELAY} for a relayed one,
+ * {@code NODE via HUB}, and {@code NODE -} if the peer is unreachable.
  *
  * @param other the peer
- * @param handshakeSeconds the age of the latest handshake; null if there was none or the path is relayed
- * @param via the relay; null for a direct path
+ * @param handshakeSeconds the age of the latest handshake; null unless the path is direct
+ * @param via the relay or hub; null for other paths
+ * @param transport how the reporting node reaches the relay; null unless the path is relayed
  */
 public record TunnelStatus(
         NodeId other,
         @Nullable Long handshakeSeconds,
-        @Nullable NodeId via) {
-    private static final String NEVER = "-";
+        @Nullable NodeId via,
+        @Nullable Transport transport) {
+    private static final String UNREACHABLE = "-";
     private static final String VIA = "via";
 
     /** The maximum handshake age that can be reported, in seconds (about 30 years). */
@@ -24,29 +28,58 @@ public record TunnelStatus(
 
     private static final String FORMAT_ERROR =
             "invalid tunnel report: expected 'PEER_ID SECONDS' (time since the last handshake),"
-                    + " 'PEER_ID -' (no handshake) or 'PEER_ID via RELAY_ID' (relayed)";
+                    + " 'PEER_ID -' (unreachable), 'PEER_ID udp|tls RELAY_ID' or 'PEER_ID via HUB_ID'";
+
+    /** The protocol between a node and a relay. */
+    public enum Transport {
+        UDP,
+        TLS;
+
+        /** Returns the lowercase name. */
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
 
     public TunnelStatus {
         Objects.requireNonNull(other);
-        if (handshakeSeconds != null && via != null) {
-            throw new IllegalArgumentException("a tunnel report cannot contain both a handshake time and a relay");
+        if (via == null ? transport != null : handshakeSeconds != null) {
+            throw new IllegalArgumentException(FORMAT_ERROR);
         }
         if (handshakeSeconds != null && (handshakeSeconds < 0 || handshakeSeconds > MAX_SECONDS)) {
             throw new IllegalArgumentException(
                     "the time since the last WireGuard handshake must be 0 to " + MAX_SECONDS + " seconds");
         }
-        if (other.equals(via)) {
-            throw new IllegalArgumentException("a peer cannot be its own relay");
+        if (other.equals(via) && transport == null) {
+            throw new IllegalArgumentException("a peer cannot be its own hub");
         }
     }
 
-    /** Returns the report for a direct tunnel. The handshake age is capped, and null if there was no handshake. */
+    /** Returns the report for a direct tunnel. The handshake age is capped; without one, the peer is unreachable. */
     public static TunnelStatus direct(NodeId other, @Nullable Long handshakeSeconds) {
-        return new TunnelStatus(other, handshakeSeconds == null ? null : Math.min(handshakeSeconds, MAX_SECONDS), null);
+        return new TunnelStatus(
+                other, handshakeSeconds == null ? null : Math.min(handshakeSeconds, MAX_SECONDS), null, null);
     }
 
-    public static TunnelStatus relayed(NodeId other, NodeId via) {
-        return new TunnelStatus(other, null, via);
+    /** Returns the report for a relayed tunnel. A manager can be reached through its own relay. */
+    public static TunnelStatus relayed(NodeId other, NodeId relay, Transport transport) {
+        return new TunnelStatus(other, null, relay, transport);
+    }
+
+    public static TunnelStatus viaHub(NodeId other, NodeId hub) {
+        return new TunnelStatus(other, null, hub, null);
+    }
+
+    public static TunnelStatus unreachable(NodeId other) {
+        return new TunnelStatus(other, null, null, null);
+    }
+
+    /** Returns the kind of path, which is never {@link TunnelPath#IDLE}. */
+    public TunnelPath path() {
+        if (via != null) {
+            return transport == null ? TunnelPath.HUB : TunnelPath.RELAYED;
+        }
+        return handshakeSeconds == null ? TunnelPath.UNREACHABLE : TunnelPath.DIRECT;
     }
 
     /**
@@ -56,13 +89,21 @@ public record TunnelStatus(
      */
     public static TunnelStatus parse(String text) {
         String[] fields = text.split(" ", -1);
-        if (fields.length == 3 && fields[1].equals(VIA)) {
-            return relayed(new NodeId(fields[0]), new NodeId(fields[2]));
-        }
-        if (fields.length != 2) {
+        if (fields.length != 2 && fields.length != 3) {
             throw new IllegalArgumentException(FORMAT_ERROR);
         }
-        return new TunnelStatus(new NodeId(fields[0]), fields[1].equals(NEVER) ? null : seconds(fields[1]), null);
+        NodeId other = new NodeId(fields[0]);
+        if (fields.length == 2) {
+            return fields[1].equals(UNREACHABLE)
+                    ? unreachable(other)
+                    : new TunnelStatus(other, seconds(fields[1]), null, null);
+        }
+        return switch (fields[1]) {
+            case VIA -> viaHub(other, new NodeId(fields[2]));
+            case "udp" -> relayed(other, new NodeId(fields[2]), Transport.UDP);
+            case "tls" -> relayed(other, new NodeId(fields[2]), Transport.TLS);
+            default -> throw new IllegalArgumentException(FORMAT_ERROR);
+        };
     }
 
     private static long seconds(String text) {
@@ -76,8 +117,8 @@ public record TunnelStatus(
     @Override
     public String toString() {
         if (via != null) {
-            return other + " " + VIA + " " + via;
+            return other + " " + (transport == null ? VIA : transport.text()) + " " + via;
         }
-        return other + " " + (handshakeSeconds == null ? NEVER : handshakeSeconds);
+        return other + " " + (handshakeSeconds == null ? UNREACHABLE : handshakeSeconds);
     }
 }

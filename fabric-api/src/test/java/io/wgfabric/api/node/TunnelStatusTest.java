@@ -18,6 +18,8 @@ class TunnelStatusTest {
                 "n-0000000000002 179",
                 "n-0000000000002 1000000000",
                 "n-0000000000002 -",
+                "n-0000000000002 udp n-0000000000003",
+                "n-0000000000002 tls n-0000000000002",
                 "n-0000000000002 via n-0000000000003"
             })
     void roundTripsTextForm(String text) {
@@ -49,7 +51,7 @@ class TunnelStatusTest {
 
     @Test
     void handshakeAgeIsCappedAndOnlyForDirectPaths() {
-        assertThrows(IllegalArgumentException.class, () -> new TunnelStatus(TWO, 1L, NodeId.of(3)));
+        assertThrows(IllegalArgumentException.class, () -> new TunnelStatus(TWO, 1L, NodeId.of(3), null));
         assertEquals(1_000_000_000L, TunnelStatus.direct(TWO, Long.MAX_VALUE).handshakeSeconds());
     }
 }

@@ -342,12 +342,12 @@ public final class NodeCommand {
 
     @Command(
             name = "hub",
-            description = "Make a node a hub, which relays traffic between nodes that"
+            description = "Make a node a hub, which forwards traffic between nodes that"
                     + " have no direct tunnel. Managers are hubs by default.",
             footer = {"  fabric node hub gw-1", "  fabric node hub m3 --off"})
     static final class HubCommand extends SingleNodeCommand {
 
-        @Option(names = "--off", description = "Stop using the node as a hub that relays other nodes' traffic.")
+        @Option(names = "--off", description = "Stop using the node as a hub that forwards other nodes' traffic.")
         private boolean off;
 
         @Override

@@ -6,7 +6,9 @@ import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ApiClientOptions;
+import io.wgfabric.core.wire.ProbeMessages.ProbeResponse;
 import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.FabricClientException;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -46,7 +48,7 @@ public final class DoctorCommand implements Callable<Integer> {
             index = "0",
             arity = "0..1",
             paramLabel = "FROM",
-            description = "Source node name or ID. Checks the connectivity to TO instead of this host.")
+            description = "Source node name or ID. Makes FROM and TO ping each other instead of checking this host.")
     private @Nullable String from;
 
     @Parameters(index = "1", arity = "0..1", paramLabel = "TO", description = "Destination node name or ID.")
@@ -74,8 +76,8 @@ public final class DoctorCommand implements Callable<Integer> {
             throw new IOException("a connectivity check needs two nodes: fabric doctor " + source + " OTHER_NODE");
         }
         FabricClient api = client.api();
-        List<DiagnosticResult> findings =
-                new ArrayList<>(NodeConnectivityChecks.diagnose(fetchNode(api, source), fetchNode(api, target)));
+        List<DiagnosticResult> findings = new ArrayList<>(
+                NodeConnectivityChecks.diagnose(fetchNode(api, source), fetchNode(api, target), new ApiProber(api)));
         if (port != null) {
             findings.add(NodeConnectivityChecks.checkPort(
                     source,
@@ -86,6 +88,26 @@ public final class DoctorCommand implements Callable<Integer> {
             findings.add(NodeConnectivityChecks.activePolicy(source, target));
         }
         return findings;
+    }
+
+    private record ApiProber(FabricClient api) implements NodeConnectivityChecks.Prober {
+        @Override
+        public ProbeResponse probe(String from, String to) {
+            try {
+                return api.probe(from, to).value();
+            } catch (FabricClientException e) {
+                // An older manager does not have this route.
+                if (e.status() == 404) {
+                    return ProbeResponse.NOT_RUN;
+                }
+                throw e;
+            }
+        }
+
+        @Override
+        public boolean policyAllowsPing(String from, String to) {
+            return api.explainPolicy(from, to, "icmp").value().open();
+        }
     }
 
     private static NodeConnectivityChecks.DiagnosedNode fetchNode(FabricClient api, String node) {

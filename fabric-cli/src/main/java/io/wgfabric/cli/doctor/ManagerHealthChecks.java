@@ -291,7 +291,12 @@ final class ManagerHealthChecks {
             case "pending" -> warning("node", name + " is pending approval", "fabric node approve " + name);
             case "quarantined" -> NodeHealthChecks.quarantined(name, cause);
             case "suspect" -> warning("node", name + " has missed recent heartbeats", "check the node's log");
-            default -> failed("node", "the managers receive no heartbeats from " + name, "start it: " + startCommand);
+            default ->
+                NodeHealthChecks.tunnelFailure(node)
+                        .orElseGet(() -> failed(
+                                "node",
+                                "the managers receive no heartbeats from " + name,
+                                "start it: " + startCommand));
         };
     }
 

@@ -5,6 +5,9 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
 import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.client.NetmapStreamClient;
+import io.wgfabric.agent.paths.PathReport;
+import io.wgfabric.agent.paths.PingProber;
+import io.wgfabric.agent.relay.RelayStatus;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
@@ -79,6 +82,11 @@ final class MembershipChecks {
         if (status.equals("online")) {
             checkTunnels(identity, cluster).ifPresent(findings::add);
         }
+        if (status.equals("online") || NodeHealthChecks.tunnelFailure(node).isPresent()) {
+            List<RelayStatus> relays =
+                    store.hostSettings().pathReport().map(PathReport::relays).orElse(List.of());
+            NodeHealthChecks.checkRelays(relays).ifPresent(findings::add);
+        }
         findings.addAll(NodeHealthChecks.checkRouteApprovals(node, cluster.pools()));
         return findings;
     }
@@ -97,7 +105,7 @@ final class MembershipChecks {
         Map<NodeId, Boolean> expected = expectedToAnswer(
                 cluster, identity.role() == NodeRole.MGMT ? api.listNodes().value() : List.of());
         return netmap.member(identity.node())
-                .flatMap(self -> TunnelCheck.run(self, netmap.agents(), expected, TunnelCheck::ping));
+                .flatMap(self -> TunnelCheck.run(self, netmap.agents(), expected, PingProber::isAnswered));
     }
 
     /** Returns whether each node is online and runs WireGuard, where that is known. A peer cannot list the nodes. */

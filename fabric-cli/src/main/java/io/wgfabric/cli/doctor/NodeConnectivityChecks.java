@@ -7,21 +7,30 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.wire.ApiResponses.PairInfo;
 import io.wgfabric.core.wire.ApiResponses.PolicyExplanation;
+import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.ProbeMessages.ProbeResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Diagnoses connectivity between two nodes. It uses the node data that the managers hold. All methods are pure
- * functions.
- */
+/** Diagnoses connectivity between two nodes, from their status and a probe in each direction. */
 final class NodeConnectivityChecks {
     /** The maximum lifetime of a WireGuard session (REJECT_AFTER_TIME). */
     private static final long MAX_SESSION_SECONDS = 180;
 
     private NodeConnectivityChecks() {}
+
+    /** Queries the managers about the direction from one node to another. Called concurrently. */
+    interface Prober {
+        ProbeResponse probe(String from, String to);
+
+        boolean policyAllowsPing(String from, String to);
+    }
 
     /** One of the two nodes being diagnosed. {@code pairs} lists the tunnels that the node reports. */
     public record DiagnosedNode(NodeInfo node, List<PairInfo> pairs) {
@@ -31,6 +40,11 @@ final class NodeConnectivityChecks {
 
         private boolean isDevice() {
             return node.device() != null;
+        }
+
+        private boolean hasTunnel() {
+            NodeInfo.HeartbeatInfo heartbeat = node.heard();
+            return heartbeat == null || !heartbeat.backend().equals(Heartbeat.NO_TUNNEL);
         }
 
         private boolean isOnline() {
@@ -53,11 +67,16 @@ final class NodeConnectivityChecks {
      * Diagnoses the connectivity between two nodes. Checks each node's status first. If both are online agents, also
      * checks the path in each direction.
      */
-    public static List<DiagnosticResult> diagnose(DiagnosedNode first, DiagnosedNode second) {
+    public static List<DiagnosticResult> diagnose(DiagnosedNode first, DiagnosedNode second, Prober prober) {
         List<DiagnosticResult> findings = new ArrayList<>(List.of(checkNodeStatus(first), checkNodeStatus(second)));
         if (first.isOnline() && second.isOnline() && !first.isDevice() && !second.isDevice()) {
-            findings.add(checkPath(first, second));
-            findings.add(checkPath(second, first));
+            var reverse = CompletableFuture.supplyAsync(() -> checkPath(second, first, prober));
+            findings.add(checkPath(first, second, prober));
+            try {
+                findings.add(reverse.join());
+            } catch (CompletionException e) {
+                throw e.getCause() instanceof RuntimeException cause ? cause : e;
+            }
         }
         return findings;
     }
@@ -79,40 +98,80 @@ final class NodeConnectivityChecks {
                         : ok("node", member.name() + " is online");
             case "quarantined" -> NodeHealthChecks.quarantined(member.name(), cause);
             case "pending" -> failed("node", message, "fabric node approve " + member.name());
-            default -> failed("node", message, offlineRemedy);
+            default ->
+                NodeHealthChecks.tunnelFailure(member.node()).orElseGet(() -> failed("node", message, offlineRemedy));
         };
     }
 
-    private static DiagnosticResult checkPath(DiagnosedNode from, DiagnosedNode to) {
+    private static DiagnosticResult checkPath(DiagnosedNode from, DiagnosedNode to, Prober prober) {
+        if (!from.hasTunnel()) {
+            return failed("pair", from.name() + " runs without a tunnel (--no-tunnel)", "use its underlay address");
+        }
+        ProbeResponse probe = prober.probe(from.name(), to.name());
+        Boolean answered = probe.answered();
+        if (answered == null) {
+            return checkReportedPath(from, to);
+        }
+        PairInfo pair = probe.pair();
+        PairInfo connected = pair == null || pair.path().equals("unreachable") ? null : pair;
+        if (answered) {
+            return connected == null
+                    ? ok("pair", from.name() + " reaches " + to.name())
+                    : describePath(from, to, connected, "");
+        }
+        if ((pair == null || connected != null) && !prober.policyAllowsPing(from.name(), to.name())) {
+            return warning(
+                    "pair",
+                    "the access policy denies pings from " + from.name() + " to " + to.name(),
+                    "test a port that it allows");
+        }
+        return connected == null
+                ? unreachable(from, to)
+                : failed(
+                        "pair",
+                        from.name() + " has a path to " + to.name() + ", but its pings are not answered",
+                        "run 'fabric doctor' on both, and check that their firewalls allow ping and 7/tcp");
+    }
+
+    /** Uses the last heartbeat of a node that ran no probe, such as an older agent. */
+    private static DiagnosticResult checkReportedPath(DiagnosedNode from, DiagnosedNode to) {
         PairInfo pair = from.pairWith(to);
         if (pair == null) {
             return warning(
                     "pair",
-                    from.name() + " has not reported on its tunnel to " + to.name() + " yet",
+                    from.name() + " has not probed or reported its tunnel to " + to.name(),
                     "retry in a minute");
         }
-        if (pair.path().equals("relayed")) {
-            if (from.pairs().stream().anyMatch(other -> other.name().equals(pair.via()) && !hasSession(other))) {
-                return failed(
-                        "pair",
-                        from.name() + " has no tunnel to " + to.name() + " or to the relay " + pair.via(),
-                        "allow " + from.describePort() + " and the relay's WireGuard port through firewalls");
-            }
-            String remedy = "for a direct path, allow " + from.describePort() + " or " + to.describePort()
-                    + " through firewalls and NATs";
-            String message = "the tunnel from " + from.name() + " to " + to.name() + " is relayed through "
-                    + Objects.toString(pair.via(), "a hub");
-            return warning("pair", message, remedy);
+        if (pair.transport() == null
+                && from.pairs().stream().anyMatch(other -> other.name().equals(pair.via()) && !isConnected(other))) {
+            return failed(
+                    "pair",
+                    from.name() + " has no tunnel to " + to.name() + " or to the hub " + pair.via(),
+                    "allow " + from.describePort() + " and the hub's WireGuard port through firewalls");
         }
-        if (hasSession(pair)) {
-            String message = from.name() + " has a direct tunnel to " + to.name() + ", last handshake "
-                    + pair.handshakeSeconds() + " s ago";
-            return ok("pair", message);
+        return isConnected(pair) ? describePath(from, to, pair, " (last report, not probed)") : unreachable(from, to);
+    }
+
+    private static DiagnosticResult describePath(DiagnosedNode from, DiagnosedNode to, PairInfo pair, String suffix) {
+        String reaches = from.name() + " reaches " + to.name();
+        if (pair.path().equals("direct")) {
+            return ok("pair", reaches + " directly" + suffix);
         }
-        // A handshake needs both directions, so its absence does not show which host drops packets.
-        String remedy = "allow " + from.describePort() + " and " + to.describePort()
-                + " through firewalls; to find the blocked host, run 'fabric doctor' on both";
-        return failed("pair", from.name() + " has had no recent WireGuard handshake with " + to.name(), remedy);
+        String transport = pair.transport();
+        if (transport == null) {
+            return warning("pair", reaches + " through the hub " + pair.via() + suffix, "a hub can read this traffic");
+        }
+        return warning(
+                "pair",
+                reaches + " through the relay on " + pair.via() + " over " + transport.toUpperCase(Locale.ROOT)
+                        + suffix,
+                "for a direct path, allow " + from.describePort() + " and " + to.describePort() + " through firewalls");
+    }
+
+    /** A ping needs both directions, so its loss does not show which host drops packets. */
+    private static DiagnosticResult unreachable(DiagnosedNode from, DiagnosedNode to) {
+        return failed(
+                "pair", from.name() + " cannot reach " + to.name(), "to find the cause, run 'fabric doctor' on both");
     }
 
     static DiagnosticResult checkPort(String from, String to, String port, PolicyExplanation verdict) {
@@ -131,7 +190,8 @@ final class NodeConnectivityChecks {
                 "an access policy is active; to check a port, run: fabric doctor " + from + " " + to + " tcp/PORT");
     }
 
-    private static boolean hasSession(PairInfo pair) {
-        return Objects.requireNonNullElse(pair.handshakeSeconds(), Long.MAX_VALUE) <= MAX_SESSION_SECONDS;
+    private static boolean isConnected(PairInfo pair) {
+        return pair.via() != null
+                || Objects.requireNonNullElse(pair.handshakeSeconds(), Long.MAX_VALUE) <= MAX_SESSION_SECONDS;
     }
 }

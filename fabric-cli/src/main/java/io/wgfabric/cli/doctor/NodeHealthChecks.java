@@ -5,6 +5,7 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
 import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
 import io.wgfabric.agent.firewall.FirewallConflictDetector;
+import io.wgfabric.agent.relay.RelayStatus;
 import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Prefix;
@@ -12,12 +13,14 @@ import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.NodeInfo;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -238,5 +241,40 @@ final class NodeHealthChecks {
         String measured =
                 probe == null || !probe.smallReplied() ? "" : ", and full-size packets reach " + path.destination();
         return ok("mtu", name + " MTU " + path.mtu() + " fits " + path.link() + " MTU " + path.linkMtu() + measured);
+    }
+
+    /** Returns the finding for a node whose agent reports that it cannot pass traffic. */
+    static Optional<DiagnosticResult> tunnelFailure(NodeInfo node) {
+        String cause = node.standing().cause();
+        boolean failing = cause.startsWith(Heartbeat.FAILURE_PREFIX) || cause.startsWith(Heartbeat.TUNNEL_DOWN_PREFIX);
+        return failing
+                ? Optional.of(
+                        failed("node", node.name() + " is offline (" + cause + ")", "check the log on " + node.name()))
+                : Optional.empty();
+    }
+
+    /** Checks how this node reaches the relays. Returns empty if it uses none. */
+    static Optional<DiagnosticResult> checkRelays(List<RelayStatus> relays) {
+        if (relays.isEmpty()) {
+            return Optional.empty();
+        }
+        String remedy = "allow UDP between this node's WireGuard port and the managers' API port (7443 by default)";
+        if (RelayStatus.allUnreachable(relays)) {
+            return Optional.of(failed("relay", "no relay is reachable, so only direct paths work", remedy));
+        }
+        long udp = relays.stream()
+                .filter(relay -> relay.transport() == RelayStatus.Transport.UDP)
+                .count();
+        long tls = relays.stream()
+                .filter(relay -> relay.transport() == RelayStatus.Transport.TLS)
+                .count();
+        String ofAll = " of " + relays.size() + " relays";
+        return Optional.of(
+                tls > 0
+                        ? warning(
+                                "relay",
+                                "UDP is blocked to " + tls + ofAll + ", so traffic is relayed over TLS",
+                                remedy)
+                        : ok("relay", udp + ofAll + " reachable over UDP"));
     }
 }

@@ -22,9 +22,6 @@ final class TunnelCheck {
     private static final String CHECK = "tunnel";
     private static final int MAX_TARGETS = 5;
 
-    /** Three ping timeouts outlast the 5 s after which WireGuard repeats a lost handshake. */
-    private static final int ATTEMPTS = 3;
-
     private TunnelCheck() {}
 
     /**
@@ -49,15 +46,6 @@ final class TunnelCheck {
         return Optional.of(firstToAnswer(targets, ping)
                 .map(member -> DiagnosticResult.ok(CHECK, member.name() + " answers pings through the tunnel"))
                 .orElseGet(() -> noAnswer(self, targets, expected)));
-    }
-
-    static boolean ping(Address address) {
-        try {
-            var unused = PingProber.ping(address.toInetAddress());
-            return true;
-        } catch (IOException e) {
-            return false;
-        }
     }
 
     private static DiagnosticResult noAnswer(Member self, List<Member> targets, Map<NodeId, Boolean> expected) {
@@ -88,7 +76,7 @@ final class TunnelCheck {
 
     private static Callable<Member> pingTask(Member member, Predicate<Address> ping) {
         return () -> {
-            if (IntStream.range(0, ATTEMPTS)
+            if (IntStream.range(0, PingProber.ATTEMPTS)
                     .noneMatch(attempt -> ping.test(member.addresses().get(0)))) {
                 throw new IOException(member.name() + " does not answer");
             }

@@ -2,14 +2,18 @@ package io.wgfabric.cli.doctor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.wgfabric.agent.relay.RelayStatus;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.ApiResponseFixtures;
 import io.wgfabric.core.wire.ApiResponses.PairInfo;
 import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.ProbeMessages.ProbeResponse;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class NodeConnectivityChecksTest {
     private static final NodeId WEB = new NodeId("n-0000000000001");
@@ -23,12 +27,13 @@ class NodeConnectivityChecksTest {
     }
 
     private static PairInfo pair(NodeId node, String path, @Nullable NodeName via, @Nullable Long handshakeSeconds) {
-        return new PairInfo(node, new NodeName("remote"), path, via, handshakeSeconds);
+        return new PairInfo(
+                node, new NodeName("remote"), path, via, handshakeSeconds, path.equals("relayed") ? "tls" : null);
     }
 
     private static List<String> diagnose(
             NodeConnectivityChecks.DiagnosedNode first, NodeConnectivityChecks.DiagnosedNode second) {
-        return NodeConnectivityChecks.diagnose(first, second).stream()
+        return NodeConnectivityChecks.diagnose(first, second, new FixedProber(ProbeResponse.NOT_RUN, true)).stream()
                 .map(finding -> finding.severity().label() + ' ' + finding.summary())
                 .toList();
     }
@@ -43,49 +48,64 @@ class NodeConnectivityChecksTest {
                 diagnose(member("web", "online"), member("db", "quarantined")));
     }
 
-    @Test
-    void reportsPathInBothDirections() {
-        assertEquals(
-                List.of(
-                        "ok web is online",
-                        "ok db is online",
-                        "ok web has a direct tunnel to db, last handshake 12 s ago",
-                        "warn the tunnel from db to web is relayed through m1: for a direct path, allow 51820/udp"
-                                + " on db or 51820/udp on web through firewalls and NATs"),
-                diagnose(
-                        member("web", "online", pair(DB, "direct", null, 12L)),
-                        member("db", "online", pair(WEB, "relayed", new NodeName("m1"), null))));
+    private record FixedProber(ProbeResponse response, boolean allowsPing) implements NodeConnectivityChecks.Prober {
+        @Override
+        public ProbeResponse probe(String from, String to) {
+            return response;
+        }
+
+        @Override
+        public boolean policyAllowsPing(String from, String to) {
+            return allowsPing;
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "true | direct | true | ok web reaches db directly",
+                "true | relayed | true | warn web reaches db through the relay on m1 over TLS",
+                "true | hub | true | warn web reaches db through the hub m1",
+                "false | unreachable | false | FAILED web cannot reach db",
+                "false | direct | true | FAILED web has a path to db, but its pings are not answered",
+                "false | direct | false | warn the access policy denies pings from web to db"
+            })
+    void probeOverridesLastReport(boolean answered, String path, boolean allowsPing, String expected) {
+        var prober = new FixedProber(new ProbeResponse(answered, pair(DB, path, new NodeName("m1"), null)), allowsPing);
+        DiagnosticResult finding = NodeConnectivityChecks.diagnose(
+                        member("web", "online", pair(DB, "direct", null, 1L)), member("db", "online"), prober)
+                .get(2);
+        assertEquals(expected, finding.severity().label() + ' ' + finding.message());
     }
 
     @Test
-    void relayedPathFailsWithoutSessionToRelay() {
-        NodeId relayId = new NodeId("n-0000000000003");
-        NodeName relay = new NodeName("m1");
-        PairInfo connected = new PairInfo(relayId, relay, "direct", null, 5L);
-        PairInfo blocked = new PairInfo(relayId, relay, "direct", null, null);
-
-        List<String> lines = diagnose(
-                member("web", "online", pair(DB, "relayed", relay, null), connected),
-                member("db", "online", pair(WEB, "relayed", relay, null), blocked));
-
+    void usesLastReportsOfNodesThatCannotProbe() {
+        NodeName hub = new NodeName("m1");
+        PairInfo blocked = new PairInfo(NodeId.of(3), hub, "unreachable", null, null, null);
         assertEquals(
                 List.of(
-                        "warn the tunnel from web to db is relayed through m1: for a direct path, allow 51820/udp"
-                                + " on web or 51820/udp on db through firewalls and NATs",
-                        "FAILED db has no tunnel to web or to the relay m1: allow 51820/udp on db and the relay's"
+                        "ok web reaches db directly (last report, not probed)",
+                        "FAILED db has no tunnel to web or to the hub m1: allow 51820/udp on db and the hub's"
                                 + " WireGuard port through firewalls"),
-                lines.subList(2, 4));
+                diagnose(
+                                member("web", "online", pair(DB, "direct", null, 12L)),
+                                member("db", "online", pair(WEB, "hub", hub, null), blocked))
+                        .subList(2, 4));
+        assertEquals(
+                List.of(
+                        "FAILED web cannot reach db: to find the cause, run 'fabric doctor' on both",
+                        "warn db has not probed or reported its tunnel to web: retry in a minute"),
+                diagnose(member("web", "online", pair(DB, "unreachable", null, null)), member("db", "online"))
+                        .subList(2, 4));
     }
 
-    @Test
-    void failsWithoutWireGuardSession() {
-        List<String> lines = diagnose(
-                member("web", "online", pair(DB, "direct", null, null)),
-                member("db", "online", pair(new NodeId("n-0000000000003"), "direct", null, null)));
+    @ParameterizedTest
+    @CsvSource({"UDP, NONE, OK", "UDP, TLS, WARNING", "TLS, NONE, WARNING", "NONE, NONE, FAILED"})
+    void checksRelayTransports(
+            RelayStatus.Transport first, RelayStatus.Transport second, DiagnosticResult.Severity expected) {
+        List<RelayStatus> relays = List.of(new RelayStatus(WEB, first, null), new RelayStatus(DB, second, null));
         assertEquals(
-                "FAILED web has had no recent WireGuard handshake with db: allow 51820/udp on web and 51820/udp on db"
-                        + " through firewalls; to find the blocked host, run 'fabric doctor' on both",
-                lines.get(2));
-        assertEquals("warn db has not reported on its tunnel to web yet: retry in a minute", lines.get(3));
+                expected, NodeHealthChecks.checkRelays(relays).orElseThrow().severity());
     }
 }

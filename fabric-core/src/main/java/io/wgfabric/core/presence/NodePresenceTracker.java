@@ -185,9 +185,21 @@ public final class NodePresenceTracker {
         pendingGossip.put(node, merged);
         List<TunnelStatus> reports = heartbeat.pairs();
         if (reports != null && !reports.isEmpty()) {
-            pairs.record(node, now, reports, this::isKnown);
+            recordPairs(node, now, reports);
             pendingPairGossip.put(node, new TimedTunnelReports(now, reports));
         }
+    }
+
+    private void recordPairs(NodeId node, Instant at, List<TunnelStatus> reports) {
+        if (connectsOnDemand(node)) {
+            pairs.replace(node, at, reports, this::isKnown);
+        } else {
+            pairs.record(node, at, reports, this::isKnown);
+        }
+    }
+
+    public boolean connectsOnDemand(NodeId node) {
+        return last(node).map(last -> last.heartbeat().onDemand()).orElse(false);
     }
 
     /** Records evidence other than a heartbeat that a node is alive. {@code age} is the age of that evidence. */
@@ -206,9 +218,11 @@ public final class NodePresenceTracker {
         return heartbeats.containsKey(node) || missingSince.containsKey(node);
     }
 
-    /** Returns the reported status of each of a node's tunnels. Sorted by peer ID; handshake ages are as of now. */
+    /** Returns the reports on a node's tunnels that are not idle. Sorted by peer ID; handshake ages are as of now. */
     public List<TunnelStatus> pairs(NodeId node) {
-        return pairs.reportsOf(node, clock.instant());
+        boolean idle =
+                last(node).filter(last -> last.heartbeat().hasOnlyIdlePairs()).isPresent();
+        return idle ? List.of() : pairs.reportsOf(node, clock.instant());
     }
 
     private LastHeartbeat merge(NodeId node, LastHeartbeat latest) {
@@ -251,7 +265,7 @@ public final class NodePresenceTracker {
                 .isEmpty();
     }
 
-    /** Returns why a node keeps its tunnel down. Such a node is offline although it sends heartbeats. */
+    /** Returns why a node cannot pass traffic, by its own report. It is then offline although it sends heartbeats. */
     public Optional<String> tunnelDownReason(NodeId node) {
         return last(node).flatMap(last -> last.heartbeat().tunnelDownReason());
     }
@@ -373,8 +387,7 @@ public final class NodePresenceTracker {
         Instant now = clock.instant();
         for (TunnelReportGossip entry : batch.nodes()) {
             if (isKnown(entry.node())) {
-                pairs.record(
-                        entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.pairs(), this::isKnown);
+                recordPairs(entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.pairs());
             }
         }
     }

@@ -16,14 +16,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the latest reported status of every node's tunnels. Each heartbeat updates only some of them. The size is
- * quadratic in the node count, so nodes are mapped to indexes and each pair takes three integers. Thread-safe.
+ * quadratic in the node count, so nodes are mapped to indexes and each pair takes 16 bytes. Thread-safe.
  */
 final class TunnelStatusTable {
-    /** The most nodes whose tunnel reports are stored, which limits the table to 27 MB. */
+    /** The most nodes whose tunnel reports are stored, which limits the table to 36 MB. */
     static final int MAX_NODES = 1_500;
 
     /** The grace period for an overdue tunnel status report, in seconds. The old status is then discarded. */
     private static final int STALE_MARGIN_SECONDS = 30;
+
+    /** The lifetime of a WireGuard session (REJECT_AFTER_TIME). Older agents report expired sessions as direct. */
+    private static final int SESSION_SECONDS = 180;
 
     private static final int NONE = Integer.MIN_VALUE;
 
@@ -32,6 +35,7 @@ final class TunnelStatusTable {
         private int[] reportedAt = {};
         private int[] handshake = {};
         private int[] via = {};
+        private TunnelStatus.@Nullable Transport[] transport = {};
         private int lastReportAt = NONE;
 
         void ensureCapacity(int index) {
@@ -41,6 +45,7 @@ final class TunnelStatusTable {
                 reportedAt = Arrays.copyOf(reportedAt, size);
                 handshake = Arrays.copyOf(handshake, size);
                 via = Arrays.copyOf(via, size);
+                transport = Arrays.copyOf(transport, size);
                 Arrays.fill(reportedAt, oldSize, size, NONE);
             }
         }
@@ -50,7 +55,7 @@ final class TunnelStatusTable {
          */
         long staleBefore() {
             long pairs = Arrays.stream(reportedAt).filter(at -> at != NONE).count();
-            long heartbeats = 1 + pairs / Heartbeat.MAX_PAIRS;
+            long heartbeats = 1 + pairs / (Heartbeat.MAX_PAIRS - 1);
             return (long) lastReportAt
                     - STALE_MARGIN_SECONDS
                     - heartbeats * NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.toSeconds();
@@ -95,10 +100,42 @@ final class TunnelStatusTable {
             if (row.reportedAt[other] <= now) {
                 Long ageSeconds = report.handshakeSeconds();
                 row.reportedAt[other] = now;
-                row.handshake[other] = ageSeconds == null ? NONE : (int) (now - ageSeconds);
+                row.handshake[other] =
+                        ageSeconds == null || ageSeconds > SESSION_SECONDS ? NONE : (int) (now - ageSeconds);
                 row.via[other] = relay;
+                row.transport[other] = report.transport();
             }
         }
+    }
+
+    /**
+     * Stores the reports of a node that connects on demand. Tunnels that {@link Heartbeat#pairs} would have listed have
+     * gone idle, and are removed.
+     */
+    synchronized void replace(NodeId node, Instant at, List<TunnelStatus> reports, Predicate<NodeId> isKnown) {
+        int index = indexOf(node);
+        if (index == NONE || seconds(at) < rows.get(index).lastReportAt) {
+            return;
+        }
+        int[] reportedAt = rows.get(index).reportedAt;
+        for (int other = 0; other < reportedAt.length; other++) {
+            NodeId peer = reportedAt[other] == NONE ? null : nodes.get(other);
+            if (peer != null && covers(reports, peer)) {
+                reportedAt[other] = NONE;
+            }
+        }
+        record(node, at, reports, isKnown);
+    }
+
+    private static boolean covers(List<TunnelStatus> reports, NodeId peer) {
+        if (reports.size() < Heartbeat.MAX_PAIRS) {
+            return true;
+        }
+        NodeId first = reports.get(0).other();
+        NodeId last = reports.get(reports.size() - 1).other();
+        boolean fromFirst = first.compareTo(peer) <= 0;
+        boolean upToLast = peer.compareTo(last) <= 0;
+        return first.compareTo(last) <= 0 ? fromFirst && upToLast : fromFirst || upToLast;
     }
 
     /** Returns a node's tunnel status reports, sorted by peer ID. Handshake ages are relative to {@code at}. */
@@ -118,7 +155,10 @@ final class TunnelStatusTable {
             }
             NodeId via = row.via[other] == NONE ? null : nodes.get(row.via[other]);
             Long ageSeconds = row.handshake[other] == NONE ? null : Math.max(0, now - row.handshake[other]);
-            reports.add(via != null ? TunnelStatus.relayed(peer, via) : TunnelStatus.direct(peer, ageSeconds));
+            reports.add(
+                    via != null
+                            ? new TunnelStatus(peer, null, via, row.transport[other])
+                            : TunnelStatus.direct(peer, ageSeconds));
         }
         reports.sort(Comparator.comparing(TunnelStatus::other));
         return reports;

@@ -97,7 +97,7 @@ public final class FabricStateReplica implements Fabric {
     private volatile @Nullable Throwable haltCause;
     private volatile @Nullable Authorizer authorizer;
     private volatile boolean closed;
-    private volatile BiConsumer<String, byte[]> datagramListener = (sender, datagram) -> {};
+    private final List<BiConsumer<String, byte[]>> datagramListeners = new CopyOnWriteArrayList<>();
 
     private FabricStateReplica(ReplicatedLog log, InstantSource clock, int supportedLevel) {
         this.log = log;
@@ -156,14 +156,14 @@ public final class FabricStateReplica implements Fabric {
         return clock.clusterTime().filter(stateTime::isBefore).orElse(stateTime);
     }
 
-    /** Sets the listener for datagrams from other managers. It must not block. Clock readings and fingerprints are filtered out. */
+    /** Adds a listener for datagrams from other managers. It must not block. Clock readings and fingerprints are filtered out. */
     public void onDatagram(BiConsumer<String, byte[]> listener) {
-        datagramListener = listener;
+        datagramListeners.add(listener);
     }
 
     private void dispatchDatagram(String sender, byte[] datagram) {
         if (!clock.receive(sender, datagram) && !divergenceDetector.receive(sender, datagram)) {
-            datagramListener.accept(sender, datagram);
+            datagramListeners.forEach(listener -> listener.accept(sender, datagram));
         }
     }
 

@@ -47,18 +47,20 @@ public final class ApiResponses {
      * The status of a tunnel between a pair of nodes. One of the two nodes reports it.
      *
      * @param node the peer
-     * @param path {@code direct} or {@code relayed}
-     * @param via the relay; absent for a direct path
-     * @param handshakeSeconds the age of the latest handshake; absent if there was none or the path is relayed
+     * @param path {@code direct}, {@code relayed}, {@code hub} or {@code unreachable}
+     * @param via the relay or hub; absent for other paths
+     * @param handshakeSeconds the age of the latest handshake; absent unless the path is direct
+     * @param transport {@code udp} or {@code tls}, between the reporting node and the relay; absent unless relayed
      */
     public record PairInfo(
             NodeId node,
             NodeName name,
             String path,
             @Nullable NodeName via,
-            @Nullable Long handshakeSeconds) {}
+            @Nullable Long handshakeSeconds,
+            @Nullable String transport) {}
 
-    /** One node's status reports on all of its tunnels, in compact form. */
+    /** One node's status reports on its tunnels that are not idle, in compact form. */
     public record NodeTunnelReports(NodeId node, List<TunnelStatus> pairs) {}
 
     /**

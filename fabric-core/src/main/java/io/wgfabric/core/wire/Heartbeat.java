@@ -28,13 +28,15 @@ import org.jspecify.annotations.Nullable;
  * @param refused the number of netmaps rejected since the agent started; null if not reported
  * @param awaits the peers whose pending handshakes are all that prevents convergence on the applied revision; null or
  *     empty if something else prevents it or there are more than {@link #MAX_AWAITED}
- * @param pairs reports on tunnels that changed, plus a round-robin sample of all; null if not reported
+ * @param pairs reports on the tunnels that are not idle; null if not reported. A node that connects on demand lists
+ *     all of them, or else {@link #MAX_PAIRS} that are consecutive in the cyclic order of peer IDs
  * @param open why the node has no packet filter; null if it has one
  * @param carrying null unless a manager requested it with {@link HeartbeatResponse.MonitoringAssignment}
  * @param exitSubnets the public subnets of an exit node's host, which are not reachable through it as part of the
  *     internet; null unless a manager requested them
  * @param onDemand true if the node connects on demand. The manager sets it from the request's query, which older
  *     managers ignore, whereas they would reject the field
+ * @param failure why the node cannot pass traffic; null if it can, or unless {@link HeartbeatResponse#reportHealth}
  */
 public record Heartbeat(
         long epoch,
@@ -52,7 +54,8 @@ public record Heartbeat(
         @Nullable String open,
         @Nullable ForwardingReport carrying,
         @Nullable List<Prefix> exitSubnets,
-        @Nullable Boolean onDemand) {
+        @Nullable Boolean onDemand,
+        @Nullable String failure) {
     /**
      * The HTTP header that carries the unique ID of a running agent process. Each process chooses its own ID, which
      * lets managers detect cloned hosts.
@@ -62,7 +65,10 @@ public record Heartbeat(
     /** The {@link #backend} value of a node without a WireGuard interface. */
     public static final String NO_TUNNEL = "none";
 
-    /** The start of a {@link #tunnelDownReason}. */
+    /** The start of the {@link #tunnelDownReason} for a {@link #failure}. */
+    public static final String FAILURE_PREFIX = "cannot pass traffic: ";
+
+    /** The start of the {@link #tunnelDownReason} for a missing packet filter. */
     public static final String TUNNEL_DOWN_PREFIX = "the tunnel is down because the access policy cannot be enforced: ";
 
     /** The maximum number of incomplete WireGuard handshakes that one heartbeat reports. */
@@ -76,7 +82,7 @@ public record Heartbeat(
 
     private static final int MAX_LENGTH = 64;
 
-    /** The maximum length of the reason that a node gives for not enforcing the access policy. In characters. */
+    /** The maximum length of {@link #open} and {@link #failure}, in characters. */
     public static final int MAX_REASON_LENGTH = 256;
 
     private static final int SHA256_BYTES = 32;
@@ -151,6 +157,11 @@ public record Heartbeat(
         require(
                 exitSubnets == null || exitSubnets.size() <= MAX_EXIT_SUBNETS,
                 "heartbeat field 'exitSubnets' must list at most " + MAX_EXIT_SUBNETS + " subnets");
+        require(
+                failure == null
+                        || (failure.length() <= MAX_REASON_LENGTH
+                                && failure.chars().noneMatch(Character::isISOControl)),
+                "heartbeat field 'failure' must be at most " + MAX_REASON_LENGTH + " printable characters");
         exitSubnets = exitSubnets == null ? null : List.copyOf(exitSubnets);
         awaits = awaits == null ? null : List.copyOf(awaits);
         pairs = pairs == null ? null : List.copyOf(pairs);
@@ -193,7 +204,7 @@ public record Heartbeat(
             @Nullable List<TunnelStatus> pairs) {
         this(
                 epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,
-                null, null, null, null);
+                null, null, null, null, null);
     }
 
     /** Returns a copy that says whether the node connects on demand. */
@@ -214,12 +225,18 @@ public record Heartbeat(
                 open,
                 carrying,
                 exitSubnets,
-                enabled ? true : null);
+                enabled ? true : null,
+                failure);
     }
 
-    /** Returns a copy of this heartbeat without the per-tunnel status reports. */
+    /** Returns whether the node reports that all of its tunnels are idle. */
+    public boolean hasOnlyIdlePairs() {
+        return Boolean.TRUE.equals(onDemand) && pairs != null && pairs.isEmpty();
+    }
+
+    /** Returns a copy of this heartbeat without the per-tunnel status reports. It still shows an idle node as such. */
     public Heartbeat withoutPairs() {
-        return pairs == null
+        return pairs == null || hasOnlyIdlePairs()
                 ? this
                 : new Heartbeat(
                         epoch,
@@ -237,7 +254,8 @@ public record Heartbeat(
                         open,
                         carrying,
                         exitSubnets,
-                        onDemand);
+                        onDemand,
+                        failure);
     }
 
     /**
@@ -256,9 +274,11 @@ public record Heartbeat(
         return convergedWithOnline || isConvergedAt(target);
     }
 
-    /** Returns why the node keeps its tunnel down although its agent is running, or empty if it does not. */
+    /** Returns why the node cannot pass traffic although its agent is running, or empty if it can. */
     public Optional<String> tunnelDownReason() {
-        return open != null && backend.equals(NO_TUNNEL) ? Optional.of(TUNNEL_DOWN_PREFIX + open) : Optional.empty();
+        return open != null && backend.equals(NO_TUNNEL)
+                ? Optional.of(TUNNEL_DOWN_PREFIX + open)
+                : Optional.ofNullable(failure).map(FAILURE_PREFIX::concat);
     }
 
     public Heartbeat withoutForwardingReport() {
@@ -278,6 +298,7 @@ public record Heartbeat(
                 open,
                 null,
                 exitSubnets,
-                onDemand);
+                onDemand,
+                failure);
     }
 }

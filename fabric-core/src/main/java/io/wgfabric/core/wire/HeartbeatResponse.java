@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param quiet true if the manager keeps probing for the whole {@code IDLE_HEARTBEAT_INTERVAL}; null if the node did not
  *     request this, or the manager is older and expects a heartbeat after half that time
  * @param staticPeers null unless the node connects on demand and the cluster's feature level allows that
+ * @param reportHealth true if all managers accept {@link Heartbeat#failure} and reports of relayed tunnels; otherwise null
  */
 public record HeartbeatResponse(
         @Nullable Endpoint seen,
@@ -25,7 +26,8 @@ public record HeartbeatResponse(
         @Nullable Boolean rest,
         @Nullable Boolean reportExitSubnets,
         @Nullable Boolean quiet,
-        @Nullable StaticPeers staticPeers) {
+        @Nullable StaticPeers staticPeers,
+        @Nullable Boolean reportHealth) {
     /**
      * The nodes that cannot connect on demand.
      *

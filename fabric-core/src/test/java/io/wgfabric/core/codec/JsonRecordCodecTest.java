@@ -71,16 +71,17 @@ class JsonRecordCodecTest {
                 GoldenFileFixtures.bytes(32, 4),
                 0L,
                 List.of(GoldenFileFixtures.NODE),
-                List.of(new TunnelStatus(GoldenFileFixtures.NODE, 12L, null))));
+                List.of(TunnelStatus.direct(GoldenFileFixtures.NODE, 12L))));
         values.add(new HeartbeatResponse(
                 Endpoint.parse("[2001:db8::1]:51820"),
                 null,
                 true,
                 true,
                 true,
-                new HeartbeatResponse.StaticPeers(List.of(GoldenFileFixtures.NODE), true)));
+                new HeartbeatResponse.StaticPeers(List.of(GoldenFileFixtures.NODE), true),
+                true));
         values.add(new HeartbeatResponse(
-                null, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null, null, null, null));
+                null, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null, null, null, null, null));
         values.add(new CertificateRequest(GoldenFileFixtures.bytes(5, 5)));
         values.add(new CertificateResponse(GoldenFileFixtures.bytes(5, 6), List.of(CA)));
         values.add(new PresharedKeyRequest(List.of(pair)));

@@ -284,7 +284,7 @@ final class FuzzTargets {
                 Bytes.of(new byte[32]),
                 1L,
                 List.of(NodeId.of(3)),
-                List.of(TunnelStatus.direct(NodeId.of(3), 12L), TunnelStatus.relayed(NodeId.of(4), NodeId.of(3))));
+                List.of(TunnelStatus.direct(NodeId.of(3), 12L), TunnelStatus.viaHub(NodeId.of(4), NodeId.of(3))));
         Netmap netmap = netmapOf(state);
         List<byte[]> wire = new ArrayList<>();
         NetmapDelta delta =

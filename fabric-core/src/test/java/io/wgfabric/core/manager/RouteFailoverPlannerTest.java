@@ -123,6 +123,7 @@ class RouteFailoverPlannerTest {
                 null,
                 report,
                 null,
+                null,
                 null);
     }
 

@@ -1,7 +1,7 @@
 package io.wgfabric.core.presence;
 
 import static io.wgfabric.api.node.TunnelStatus.direct;
-import static io.wgfabric.api.node.TunnelStatus.relayed;
+import static io.wgfabric.api.node.TunnelStatus.viaHub;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -35,13 +35,13 @@ class TunnelStatusTableTest {
 
     @Test
     void mergesPartialReportsAndAgesHandshakes() {
-        report(ONE, direct(TWO, 10L), relayed(NodeId.of(3), HUB));
+        report(ONE, direct(TWO, 10L), viaHub(NodeId.of(3), HUB));
         now = now.plusSeconds(3);
         report(ONE, direct(NodeId.of(4), null));
         now = now.plusSeconds(2);
 
         assertEquals(
-                List.of(direct(TWO, 15L), relayed(NodeId.of(3), HUB), direct(NodeId.of(4), null)),
+                List.of(direct(TWO, 15L), viaHub(NodeId.of(3), HUB), direct(NodeId.of(4), null)),
                 table.reportsOf(ONE, now));
         assertEquals(List.of(), table.reportsOf(TWO, now), "a peer that sent no reports must have none");
     }
@@ -50,10 +50,10 @@ class TunnelStatusTableTest {
     void newerReportWinsRegardlessOfArrivalOrder() {
         Instant before = now;
         now = now.plusSeconds(6);
-        report(ONE, relayed(TWO, HUB));
+        report(ONE, viaHub(TWO, HUB));
         table.record(ONE, before, List.of(direct(TWO, 1L)), id -> true);
 
-        assertEquals(List.of(relayed(TWO, HUB)), table.reportsOf(ONE, now));
+        assertEquals(List.of(viaHub(TWO, HUB)), table.reportsOf(ONE, now));
     }
 
     @Test
@@ -69,7 +69,7 @@ class TunnelStatusTableTest {
 
     @Test
     void ignoresReportsAboutUnknownNodes() {
-        List<TunnelStatus> reports = List.of(direct(TWO, 1L), relayed(HUB, TWO), direct(HUB, 2L));
+        List<TunnelStatus> reports = List.of(direct(TWO, 1L), viaHub(HUB, TWO), direct(HUB, 2L));
         table.record(ONE, now, reports, HUB::equals);
 
         assertEquals(List.of(direct(HUB, 2L)), table.reportsOf(ONE, now));
@@ -77,7 +77,7 @@ class TunnelStatusTableTest {
 
     @Test
     void reusedIndexDoesNotInheritReports() {
-        report(ONE, direct(TWO, 1L), relayed(HUB, TWO));
+        report(ONE, direct(TWO, 1L), viaHub(HUB, TWO));
         report(TWO, direct(ONE, 1L));
         table.retain(node -> !node.equals(TWO));
         NodeId next = NodeId.of(5);
@@ -127,7 +127,7 @@ class TunnelStatusTableTest {
     void gossipForThousandNodesFitsDatagramLimit() {
         NodePresenceTracker sender = new NodePresenceTracker(() -> now);
         TunnelStatus[] maxReports = LongStream.range(0, Heartbeat.MAX_PAIRS)
-                .mapToObj(number -> relayed(NodeId.of(number), NodeId.of(1_000)))
+                .mapToObj(number -> viaHub(NodeId.of(number), NodeId.of(1_000)))
                 .toArray(TunnelStatus[]::new);
         LongStream.range(1_000, 2_000)
                 .forEach(number -> sender.recordHeartbeat(NodeId.of(number), heartbeat(maxReports)));
@@ -145,5 +145,30 @@ class TunnelStatusTableTest {
             presence.onGossip("m1", text.getBytes(java.nio.charset.StandardCharsets.UTF_8));
         }
         assertEquals(List.of(), presence.pairs(ONE));
+    }
+
+    @Test
+    void otherManagersLearnThatPairWentIdleWithoutExtraDatagram() {
+        NodePresenceTracker sender = new NodePresenceTracker(() -> now);
+        NodePresenceTracker receiver = new NodePresenceTracker(() -> now);
+        TunnelStatus relayed = TunnelStatus.relayed(TWO, TWO, TunnelStatus.Transport.TLS);
+        sender.recordHeartbeat(TWO, heartbeat());
+        sender.recordHeartbeat(ONE, heartbeat(relayed).withOnDemand(true));
+        sender.gossip(ReplicatedLogStub.create(datagram -> receiver.onGossip("m1", datagram)));
+        assertEquals(List.of(relayed), receiver.pairs(ONE));
+
+        now = now.plusSeconds(5);
+        sender.recordHeartbeat(ONE, heartbeat().withOnDemand(true));
+        sender.gossip(ReplicatedLogStub.create(datagram -> {
+            assertEquals('[', (char) datagram[0]);
+            receiver.onGossip("m1", datagram);
+        }));
+        assertEquals(List.of(), receiver.pairs(ONE));
+    }
+
+    @Test
+    void expiredSessionOfOlderAgentIsUnreachable() {
+        report(ONE, direct(TWO, 181L));
+        assertEquals(List.of(TunnelStatus.unreachable(TWO)), table.reportsOf(ONE, now));
     }
 }

@@ -71,7 +71,7 @@ class HeartbeatTest {
         TunnelStatus pair = TunnelStatus.direct(NodeId.of(2), 12L);
         assertThrows(
                 IllegalArgumentException.class, () -> withPairs(Collections.nCopies(Heartbeat.MAX_PAIRS + 1, pair)));
-        Heartbeat heartbeat = withPairs(List.of(pair, TunnelStatus.relayed(NodeId.of(3), NodeId.of(4))));
+        Heartbeat heartbeat = withPairs(List.of(pair, TunnelStatus.viaHub(NodeId.of(3), NodeId.of(4))));
         String text = Json.mapper().writeValueAsString(heartbeat);
         assertTrue(text.endsWith(",\"pairs\":[\"n-0000000000002 12\",\"n-0000000000003 via n-0000000000004\"]}"), text);
         assertEquals(heartbeat, Json.mapper().readValue(text, Heartbeat.class));

@@ -49,6 +49,7 @@ import io.wgfabric.core.wire.ApiResponses.SignInOptions;
 import io.wgfabric.core.wire.CreateOperatorResponse;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.OperatorInfo;
+import io.wgfabric.core.wire.ProbeMessages;
 import io.wgfabric.core.wire.SigningKeyInfo;
 import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.core.wire.TokenInfo;
@@ -163,7 +164,16 @@ public final class FabricClient {
         return get(nodePath(node) + "?all=true", NodeInfo.class);
     }
 
-    /** Lists a node's tunnels to other nodes, and whether each is direct or relayed. */
+    /** Makes a node ping a peer through their tunnel, which wakes an idle pair. Takes up to 10 s. */
+    public ManagerResponse<ProbeMessages.ProbeResponse> probe(String node, String peer) {
+        return call(
+                "POST",
+                nodePath(node) + "/probe",
+                new ProbeMessages.ProbeRequest(peer),
+                ProbeMessages.ProbeResponse.class);
+    }
+
+    /** Lists a node's tunnels that are not idle, with the path of each. */
     public ManagerResponse<List<PairInfo>> listPairs(String node) {
         return list(nodePath(node) + "/pairs", PairInfo.class);
     }
@@ -203,7 +213,7 @@ public final class FabricClient {
         return call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
     }
 
-    /** Sets whether a node is a hub, which relays traffic between nodes that have no direct tunnel. */
+    /** Sets whether a node is a hub, which forwards traffic between nodes that have no direct tunnel. */
     public ManagerResponse<NodeInfo> setHub(String node, boolean hub) {
         return call("PUT", nodePath(node) + "/hub", new SetHubRequest(hub), NodeInfo.class);
     }

@@ -123,6 +123,13 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.fabric().view().cluster().flatMap(Cluster::accessPolicy).isEmpty()
                         ? 0
                         : countUnfilteredNodes(c));
+        gauge(
+                "fabric.nodes.tunnel.down",
+                "Number of nodes that send heartbeats but cannot pass traffic",
+                c -> c.fabric().view().nodes().stream()
+                        .filter(node -> c.presence().tunnelDownReason(node.id()).isPresent()
+                                && !c.presence().isOffline(node.id()))
+                        .count());
         raftGauge("fabric.raft.term", "Current Raft term", RaftMemberStatus::term);
         raftGauge(
                 "fabric.raft.leader",

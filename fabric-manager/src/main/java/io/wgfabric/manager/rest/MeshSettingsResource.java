@@ -65,7 +65,7 @@ final class MeshSettingsResource {
                 settings.topology().text(),
                 rotationInterval == null ? null : rotationInterval.toSeconds(),
                 view.nodes().stream()
-                        .filter(node -> node.isActive() && node.isHub())
+                        .filter(node -> node.isActive() && node.isHub() && presence.hasTunnel(node.id()))
                         .map(Node::name)
                         .toList(),
                 preshared.on(),

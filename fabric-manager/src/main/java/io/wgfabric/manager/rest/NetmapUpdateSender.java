@@ -12,6 +12,7 @@ import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.core.netmap.PublishedNetmap;
+import io.wgfabric.core.wire.ProbeMessages.ProbeInstruction;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
 import io.wgfabric.manager.rest.watch.FairConnectionLimiter;
 import io.wgfabric.manager.rest.watch.NetmapStream;
@@ -156,6 +157,12 @@ public final class NetmapUpdateSender implements AutoCloseable {
             alive |= stream.prober().onHeartbeat(idle, quiet, System.nanoTime());
         }
         return alive;
+    }
+
+    /** Sends a probe instruction on the node's streams to this manager, if it has any. */
+    void sendProbe(NodeId node, ProbeInstruction instruction) {
+        onPublisher(() ->
+                limiter.ownedBy(node.text()).forEach(stream -> stream.offer(encode(Map.of("probe", instruction)))));
     }
 
     /** Starts serving a stream, beginning with the current netmap. */

@@ -178,7 +178,8 @@ final class NodeResource {
                         idleRequested ? idleGranted : null,
                         reportExitSubnets ? true : null,
                         quiet ? true : null,
-                        staticPeers));
+                        staticPeers,
+                        hasFeatureLevel(FeatureLevels.ON_DEMAND) ? true : null));
     }
 
     private boolean hasFeatureLevel(int level) {

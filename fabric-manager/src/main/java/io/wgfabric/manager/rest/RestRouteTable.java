@@ -38,6 +38,7 @@ import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.OperatorInfo;
 import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.PresharedKeyResponse;
+import io.wgfabric.core.wire.ProbeMessages;
 import io.wgfabric.core.wire.RelayKeyResponse;
 import io.wgfabric.core.wire.SigningKeyInfo;
 import io.wgfabric.core.wire.StatusResponse;
@@ -101,7 +102,7 @@ final class RestRouteTable {
         operators = new OperatorCredentialResource(context, support);
         signing = new SigningKeyResource(context, support);
         mesh = new MeshSettingsResource(context, support);
-        pairs = new NodeConnectivityResource(context, support);
+        pairs = new NodeConnectivityResource(context, support, broadcaster);
         policies = new AccessPolicyResource(context, support);
         dns = new DnsResource(support);
         devices = new AgentlessDeviceResource(context, support);
@@ -172,8 +173,17 @@ final class RestRouteTable {
                         .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/pairs", pairs::listForNode, VIEWER, MANAGER, ITSELF)
                         .withSummary(
-                                "Lists the status of a node's tunnels, as reported by that node, ordered by peer ID.")
+                                "Lists a node's tunnels that are not idle, as reported by that node, ordered by peer ID.")
                         .returnsPage(ApiResponses.PairInfo.class),
+                route(POST, "/v1/nodes/{id}/probe", pairs::probe, VIEWER, MANAGER)
+                        .withSummary("Makes a node ping a peer through their tunnel. Takes up to 10 seconds.")
+                        .accepts(ProbeMessages.ProbeRequest.class)
+                        .returns(ProbeMessages.ProbeResponse.class)
+                        .withoutIdempotencyKey(),
+                route(POST, "/v1/probe-results", pairs::recordProbeResult, NODE)
+                        .withSummary("Reports the result of a probe that the node received on its watch stream.")
+                        .accepts(ProbeMessages.ProbeResult.class)
+                        .withoutIdempotencyKey(),
                 route(DELETE, "/v1/nodes/{id}", nodes::remove, OPERATOR, MANAGER, LEAVING)
                         .withSummary("Permanently removes a node and revokes its join token."
                                 + " A node can also call this to leave the cluster.")
@@ -225,7 +235,7 @@ final class RestRouteTable {
                         .accepts(ApiRequests.SetTagsRequest.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/hub", nodes::setHub, OPERATOR, MANAGER)
-                        .withSummary("Sets whether a node is a hub, which relays traffic"
+                        .withSummary("Sets whether a node is a hub, which forwards traffic"
                                 + " between nodes that have no direct tunnel.")
                         .accepts(ApiRequests.SetHubRequest.class)
                         .returns(NodeInfo.class),
@@ -278,8 +288,8 @@ final class RestRouteTable {
                         .withSummary("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/mesh/pairs", pairs::listForMesh, VIEWER, MANAGER)
-                        .withSummary("Lists each node's tunnels. Each tunnel shows its peer and"
-                                + " either its relay or the seconds since the last handshake.")
+                        .withSummary("Lists each node's tunnels that are not idle: 'PEER HANDSHAKE_SECONDS' (direct),"
+                                + " 'PEER udp|tls RELAY', 'PEER via HUB' or 'PEER -' (unreachable).")
                         .returnsPage(ApiResponses.NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::update, ADMIN)
                         .withSummary("Updates the topology and the automatic key rotation interval.")

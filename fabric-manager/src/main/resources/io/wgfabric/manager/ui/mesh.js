@@ -3,7 +3,7 @@
 import { byName, get, list } from "./api.js";
 import { el, field, formatAge, link, render, status, table } from "./dom.js";
 import { matrix } from "./matrix.js";
-import { allPairs, countByState, expectedTunnels, handshakeLabel, isHubOrManager, nodePairs, otherEnd, parseReport, pathLabel, STATES } from "./pairs.js";
+import { allPairs, countByState, handshakeLabel, isHubOrManager, nodePairs, otherEnd, pairClass, parseReport, pathLabel, STATES } from "./pairs.js";
 import { NARROW_WIDTH, ring } from "./ring.js";
 
 export const title = "Mesh";
@@ -18,8 +18,8 @@ const MAX_WIDTH = 900;
 const MAX_ROWS = 150;
 
 const LEGEND = [
-  ["direct age0", "direct, handshake within 1 min"], ["direct age1", "within 2 min"], ["direct age2", "within 3 min"],
-  ["relayed", "relayed via a hub"], ["down", "no session"], ["unknown", "not reported yet"]];
+  ["idle", "idle (connects on demand)"], ["direct", "direct"], ["relayed", "relayed (encrypted end to end)"],
+  ["via-hub", "through a hub"], ["unreachable", "unreachable"]];
 
 const legend = () => el("ul", { class: "legend", "aria-label": "Legend" },
   ...LEGEND.map(([kind, text]) => el("li", {}, el("span", { class: `swatch ${kind}` }), text)));
@@ -38,7 +38,7 @@ async function fetchAllReports(nodes) {
 async function fetchNodeReports(node) {
   const rows = await list(`/v1/nodes/${encodeURIComponent(node.id)}/pairs`);
   // This endpoint identifies a relay by its name, which is unique, rather than by its ID.
-  return new Map([[node.id, new Map(rows.map((row) => [row.node, row.path === "relayed" ? { via: row.via } : { seconds: row.handshakeSeconds ?? null }]))]]);
+  return new Map([[node.id, new Map(rows.map((row) => [row.node, row]))]]);
 }
 
 /** Orders pairs by state, worst first. */
@@ -48,7 +48,7 @@ function pairTable(caption, pairs, nameOf) {
   const visible = [...pairs].sort(bySeverity).slice(0, MAX_ROWS);
   const omitted = pairs.length - visible.length;
   return table(caption + (omitted > 0 ? ` (${omitted} more not shown)` : ""), ["Pair", "Path", "Last handshake"],
-    visible.map((pair) => [`${pair.a.name} – ${pair.b.name}`, el("span", { class: `status ${pair.state}` }, pathLabel(pair, nameOf)), handshakeLabel(pair)]),
+    visible.map((pair) => [`${pair.a.name} – ${pair.b.name}`, el("span", { class: `status ${pairClass(pair)}` }, pathLabel(pair, nameOf)), handshakeLabel(pair)]),
     "No node pairs. The mesh needs at least two active nodes.");
 }
 
@@ -123,7 +123,7 @@ export function mount(container, { graphOnly }) {
     const summary = nodes.map((node) => {
       const counts = hasAllPairs ? countByState(pairs.filter((pair) => pair.a === node || pair.b === node)) : null;
       return [node.name, status(node.status),
-        ...(counts === null ? [`${node.peers ?? 0} of ${expectedTunnels(settings, node, nodes)}`] : [counts.direct, counts.relayed, counts.down, counts.unknown].map(String)),
+        ...(counts === null ? [String(node.peers ?? 0)] : STATES.map((state) => counts[state]).map(String)),
         formatAge(node.traffic?.newestHandshakeSeconds), formatAge(node.traffic?.oldestHandshakeSeconds)];
     });
     const fitsInTable = pairs.length <= MAX_ROWS && hasAllPairs;
@@ -134,7 +134,7 @@ export function mount(container, { graphOnly }) {
             .map((pair) => (selected !== null && pair.b === selected ? { ...pair, a: selected, b: otherEnd(pair, selected) } : pair)), nameOf)),
       el("h2", {}, "Nodes"),
       table("Pairs per node, by path",
-        ["Name", "Status", ...(hasAllPairs ? ["Direct", "Relayed", "No session", "Unknown"] : ["Connected"]), "Newest handshake", "Oldest handshake"],
+        ["Name", "Status", ...(hasAllPairs ? ["Idle", "Direct", "Through hub", "Relayed", "Unreachable"] : ["Sessions"]), "Newest handshake", "Oldest handshake"],
         summary, "No nodes yet."));
   }
 

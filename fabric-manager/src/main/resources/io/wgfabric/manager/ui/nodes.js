@@ -1,6 +1,7 @@
 import { byName, list, mutate } from "./api.js";
 import { confirmDialog, runAction } from "./dialog.js";
 import { button, checkbox, el, field, formatAge, formatBytes, input, relativeTime, render, roleLabel, splitList, status, table } from "./dom.js";
+import { isHub } from "./pairs.js";
 import { addNode } from "./tokens.js";
 
 export const title = "Nodes";
@@ -66,11 +67,11 @@ function row(node, context) {
   const tunnel = node.backend === undefined || node.backend === "none"
     ? "–"
     : el("span", { title: `${node.backend}; handshakes ${formatAge(node.traffic?.newestHandshakeSeconds)} to ${formatAge(node.traffic?.oldestHandshakeSeconds)} ago` },
-      twoLines(`${node.peers} peers`, `↓\u00a0${formatBytes(node.traffic?.receivedBytes ?? 0)} ↑\u00a0${formatBytes(node.traffic?.sentBytes ?? 0)}`));
+      twoLines(`${node.peers} sessions`, `↓\u00a0${formatBytes(node.traffic?.receivedBytes ?? 0)} ↑\u00a0${formatBytes(node.traffic?.sentBytes ?? 0)}`));
   return [
     el("span", { title: node.id }, node.name, el("span", { class: "tags" }, ...node.tags.map((tag) => el("span", {}, tag)))),
     twoLines(el("span", {}, status(node.status), " ", node.rotation && status("rotating")), node.status === "online" ? null : node.cause),
-    twoLines(roleLabel(node) + (node.hub ? ", hub" : "") + (node.ephemeral ? ", ephemeral" : ""), node.version),
+    twoLines(roleLabel(node) + (isHub(node) ? ", hub" : "") + (node.ephemeral ? ", ephemeral" : ""), node.version),
     el("span", { class: "mono lines" }, node.addresses.join("\n")),
     relativeTime(node.lastSeen),
     tunnel,

@@ -1,46 +1,40 @@
 // Derives the state of each node pair from the reports of its two ends.
 import { formatAge } from "./dom.js";
 
-/** Maximum age of a WireGuard session (REJECT_AFTER_TIME). */
-export const SESSION_SECONDS = 180;
-
-export const STATES = ["direct", "relayed", "down", "unknown"];
+/** The states, from best to worst. */
+export const STATES = ["idle", "direct", "hub", "relayed", "unreachable"];
 
 const isActive = (node) => !["pending", "quarantined", "removed"].includes(node.status) && node.backend !== "none";
+
+export const isHub = (node) => node.hub && node.backend !== "none";
 
 export const isHubOrManager = (node) => node.hub || node.role === "mgmt";
 
 const hasTunnel = (policy, a, b) =>
   isActive(a) && isActive(b) && (policy.topology === "mesh" || isHubOrManager(a) || isHubOrManager(b));
 
-/** Returns the number of tunnels that a node should have. */
-export function expectedTunnels(policy, node, nodes) {
-  return nodes.filter((other) => other !== node && hasTunnel(policy, node, other)).length;
-}
-
-/** Parses "NODE SECONDS", "NODE -" or "NODE via NODE". */
+/** Parses "NODE SECONDS", "NODE udp RELAY", "NODE tls RELAY", "NODE via HUB" or "NODE -". */
 export function parseReport(text) {
   const [peerId, value, via] = text.split(" ");
-  return [peerId, value === "via" ? { via } : { seconds: value === "-" ? null : Number(value) }];
+  if (via !== undefined) {
+    return [peerId, value === "via" ? { path: "hub", via } : { path: "relayed", via, transport: value }];
+  }
+  return [peerId, value === "-" ? { path: "unreachable" } : { path: "direct", handshakeSeconds: Number(value) }];
 }
 
-/** Returns the reports from the ends that are not offline, or all reports if there are none of those. */
-function effectiveReports(a, b, reports) {
-  const all = [[a, reports.get(a.id)?.get(b.id)], [b, reports.get(b.id)?.get(a.id)]].filter(([, report]) => report !== undefined);
-  const live = all.filter(([node]) => node.status !== "offline");
-  return live.length > 0 ? live : all;
-}
-
+/** Takes the worse report of the ends that are not offline. A direct tunnel can outlive the agent at its other end. */
 function merge(a, b, reports) {
-  const endReports = effectiveReports(a, b, reports);
-  const relays = [...new Set(endReports.map(([, report]) => report.via).filter((via) => via !== undefined))];
-  const ages = endReports.map(([, report]) => report.seconds).filter((seconds) => Number.isFinite(seconds));
-  const newest = ages.length > 0 ? Math.min(...ages) : null;
-  const state = endReports.length === 0 ? "unknown"
-    : relays.length > 0 ? "relayed"
-      : newest !== null && newest <= SESSION_SECONDS ? "direct" : "down";
-  const disagree = relays.length > 0 && endReports.some(([, report]) => report.via === undefined);
-  return { a, b, state, relays, newest, disagree };
+  const liveEnds = [[a, b], [b, a]].filter(([node]) => node.status !== "offline");
+  const all = liveEnds.map(([node, peer]) => reports.get(node.id)?.get(peer.id)).filter((report) => report !== undefined);
+  const worst = STATES[Math.max(0, ...all.map((report) => STATES.indexOf(report.path)))];
+  const state = liveEnds.length < 2 && worst !== "direct" ? "unreachable" : worst;
+  const matching = all.filter((report) => report.path === state);
+  return {
+    a, b, state,
+    via: [...new Set(matching.map((report) => report.via).filter((via) => via !== undefined))],
+    transport: matching.some((report) => report.transport === "tls") ? "TLS" : "UDP",
+    newest: state === "direct" ? Math.min(...matching.map((report) => report.handshakeSeconds)) : null,
+  };
 }
 
 /**
@@ -62,11 +56,11 @@ export const otherEnd = (pair, node) => (pair.a === node ? pair.b : pair.a);
 
 /** Describes a pair's path. nameOf maps a node ID to its name. */
 export function pathLabel(pair, nameOf) {
+  const via = pair.via.map(nameOf).join(" and ");
   switch (pair.state) {
-    case "direct": return "direct";
-    case "relayed": return `relayed via ${pair.relays.map(nameOf).join(" and ")}${pair.disagree ? ", one end reports direct" : ""}`;
-    case "down": return pair.newest === null ? "no handshake yet" : "no session";
-    default: return "not reported yet";
+    case "relayed": return `relayed via ${via} (${pair.transport})`;
+    case "hub": return `through hub ${via}`;
+    default: return pair.state;
   }
 }
 
@@ -75,8 +69,7 @@ export const handshakeLabel = (pair) => (pair.newest === null ? "–" : `${forma
 export const describe = (pair, nameOf) =>
   `${pair.a.name} – ${pair.b.name}: ${pathLabel(pair, nameOf)}${pair.newest === null ? "" : `, handshake ${handshakeLabel(pair)}`}`;
 
-/** Returns a pair's CSS classes: its state and, for a direct pair, its handshake age. */
-export const pairClass = (pair) =>
-  (pair.state === "direct" ? `direct age${Math.min(2, Math.floor(pair.newest / 60))}` : pair.state);
+/** Returns a pair's CSS class. The class "hub" marks nodes. */
+export const pairClass = (pair) => (pair.state === "hub" ? "via-hub" : pair.state);
 
 export const countByState = (pairs) => Object.fromEntries(STATES.map((state) => [state, pairs.filter((pair) => pair.state === state).length]));

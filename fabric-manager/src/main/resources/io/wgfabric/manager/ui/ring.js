@@ -1,6 +1,6 @@
 // Draws a small mesh as a ring of labeled nodes, with one edge per pair.
 import { svg } from "./dom.js";
-import { countByState, describe, handshakeLabel, isHubOrManager, otherEnd, pairClass } from "./pairs.js";
+import { countByState, describe, isHub, isHubOrManager, otherEnd, pairClass, STATES } from "./pairs.js";
 
 const MAX_LABEL_LENGTH = 16;
 const MAX_HORIZONTAL_LABELS = 14;
@@ -57,8 +57,7 @@ function nodeLabel(node, position, horizontal, radius, labelsBelow) {
 /** Creates the label for an edge of the selected node, placed closer to the other end. */
 function edgeLabel(pair, node, positions, nameOf) {
   const [from, to] = [positions.get(node), positions.get(otherEnd(pair, node))];
-  const text = pair.state === "relayed" ? `via ${pair.relays.map(nameOf).map(truncate).join(", ")}`
-    : pair.newest === null ? "no handshake" : handshakeLabel(pair).replace(" ago", "");
+  const text = pair.via.length > 0 ? `via ${pair.via.map(nameOf).map(truncate).join(", ")}` : pair.state;
   return svg("text", { class: "note", "text-anchor": "middle", x: from.x + 0.62 * (to.x - from.x), y: from.y + 0.62 * (to.y - from.y) + 4 }, text);
 }
 
@@ -86,12 +85,12 @@ export function ring({ nodes, pairs, selected, selectNode, nameOf, width }) {
     const group = svg("g", {
       class: `dot ${node.status}`, transform: `translate(${x.toFixed(1)} ${y.toFixed(1)})`,
       role: "button", tabindex: (selected ?? nodes[0]) === node ? "0" : "-1", "data-key": `dot ${node.id}`, "aria-pressed": String(node === selected),
-      "aria-label": `${node.name}, ${node.status}: ${counts.direct} direct, ${counts.relayed} relayed, ${counts.down} without a session, ${counts.unknown} unknown`,
+      "aria-label": `${node.name}, ${node.status}: ${STATES.map((state) => `${counts[state]} ${state}`).join(", ")}`,
     },
     svg("title", {}, `${node.name}: ${node.status}`),
     node.status === "online" ? svg("circle", { class: "beat", r: radius }) : null,
     svg("circle", { class: "focus", r: radius + 7 }),
-    node.hub ? svg("circle", { class: "hub", r: radius + 5 }) : null,
+    isHub(node) ? svg("circle", { class: "hub", r: radius + 5 }) : null,
     svg("circle", { class: `node ${node.role === "mgmt" ? "manager" : ""}`, r: radius }),
     nodeLabel(node, positions.get(node), horizontal, radius, labelsBelow && horizontal));
     group.addEventListener("click", () => selectNode(node === selected ? null : node));

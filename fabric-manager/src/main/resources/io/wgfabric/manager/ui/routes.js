@@ -19,7 +19,7 @@ async function setRoute(node, network, approve, context) {
 
 async function setHub(node, context) {
   const action = node.hub ? "Disable hub" : "Enable hub";
-  if (await confirmDialog(`${node.hub ? "Stop using" : "Use"} ${node.name} as a hub?`, "A hub can read the traffic that it relays between other nodes.", action)) {
+  if (await confirmDialog(`${node.hub ? "Stop using" : "Use"} ${node.name} as a hub?`, "A hub can read the traffic that it forwards between other nodes.", action)) {
     await runAction(() => mutate("PUT", `/v1/nodes/${node.id}/hub`, { hub: !node.hub }), "Changes saved");
     context.refresh();
   }
@@ -41,12 +41,12 @@ export function mount(container, context) {
       const isPool = (network) => cluster.pools.includes(network);
       const routes = nodes.flatMap((node) =>
         (node.offeredRoutes ?? []).filter((network) => !isPool(network)).map((network) => routeRow(node, network, context)));
-      const hubCandidates = nodes.filter((node) => node.hub || node.role === "mgmt" || node.offeredRoutes?.some(isPool));
+      const hubCandidates = nodes.filter((node) => node.backend !== "none").filter((node) => node.hub || node.role === "mgmt" || node.offeredRoutes?.some(isPool));
       render(container,
         table("Subnet routes", ["Subnet", "Router", "State", "Actions"], routes,
           "No subnet routes. To advertise one, run “fabric peer advertise-routes 192.168.7.0/24” on a node."),
         el("h2", {}, "Hubs"),
-        table("Nodes that can relay traffic for other nodes", ["Node", "State", "Actions"],
+        table("Nodes that can forward traffic for other nodes", ["Node", "State", "Actions"],
           hubCandidates.map((node) => [node.name, node.hub ? status("hub") : el("span", { class: "status offered" }, "eligible"),
             context.canWrite ? button(node.hub ? "Disable hub" : "Enable hub", `hub ${node.id}`, () => setHub(node, context)) : ""]),
           "No nodes are eligible to be a hub."));

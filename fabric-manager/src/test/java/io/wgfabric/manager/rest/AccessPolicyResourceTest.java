@@ -38,6 +38,7 @@ class AccessPolicyResourceTest extends ManagerTestBase {
                 error,
                 null,
                 null,
+                null,
                 null);
         manager.context.presence().recordHeartbeat(node.id(), "192.0.2.1", heartbeat);
         TestRestClient admin = manager.operatorClient();

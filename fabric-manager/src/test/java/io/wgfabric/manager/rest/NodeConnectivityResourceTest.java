@@ -4,10 +4,12 @@ import static io.wgfabric.manager.rest.TestResponse.assertProblem;
 import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,7 +53,10 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
         sendHeartbeat(third, List.of());
         manager.clock.freeze();
         sendHeartbeat(
-                left, List.of(TunnelStatus.direct(right.id(), 12L), TunnelStatus.relayed(third.id(), right.id())));
+                left,
+                List.of(
+                        TunnelStatus.direct(right.id(), 12L),
+                        TunnelStatus.relayed(third.id(), right.id(), TunnelStatus.Transport.TLS)));
         manager.clock.advance(Duration.ofSeconds(3));
 
         JsonNode items = get("/v1/nodes/left/pairs").path("items");
@@ -63,6 +68,7 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
             assertEquals(direct ? "direct" : "relayed", pair.path("path").asString());
             assertEquals(direct ? 15 : 0, pair.path("handshakeSeconds").asInt(0));
             assertEquals(direct ? "" : "right", pair.path("via").asString(""));
+            assertEquals(direct ? "" : "tls", pair.path("transport").asString(""));
         }
         assertEquals(2, reportedPairs(left.id()).size());
         assertEquals(true, reportedPairs(left.id()).contains(right.id() + " 15"));
@@ -108,5 +114,49 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
                                     + pairs + "}");
             assertEquals("invalid", rejected.slug(), pairs);
         }
+    }
+
+    @Test
+    void deadNodeIsUnreachableInBothDirections() throws Exception {
+        TestManager.JoinedNode hub = manager.join("hub");
+        manager.clock.freeze();
+        sendHeartbeat(hub, List.of());
+        sendHeartbeat(left, List.of());
+        sendHeartbeat(right, List.of(TunnelStatus.viaHub(left.id(), hub.id())));
+        assertEquals("hub", get("/v1/nodes/right/pairs").at("/items/0/path").asString());
+
+        manager.clock.advance(NodePresenceTracker.OFFLINE_AFTER);
+        sendHeartbeat(left, List.of(TunnelStatus.viaHub(right.id(), hub.id())));
+
+        assertEquals(List.of(right.id() + " -"), reportedPairs(left.id()));
+        assertEquals(List.of(left.id() + " -"), reportedPairs(right.id()));
+    }
+
+    @Test
+    void nodeCanMarkOnlyItselfUnhealthy() throws Exception {
+        manager.clock.freeze();
+        String body = """
+                {"epoch":1,"applied":0,"settled":0,"version":"1","backend":"test","peers":0,
+                 "pairs":["%s -"],"failure":"no such device"}""".formatted(right.id());
+        assertStatus(200, manager.clientFor(left).send("POST", "/v1/heartbeat", body));
+
+        assertEquals("offline", get("/v1/nodes/left").path("status").asString());
+        assertEquals(
+                "cannot pass traffic: no such device",
+                get("/v1/nodes/left").path("cause").asString());
+        assertEquals("online", get("/v1/nodes/right").path("status").asString());
+        assertTrue(manager.operatorClient().send("GET", "/metrics").body().contains("fabric_nodes_tunnel_down 1.0"));
+        assertProblem("invalid", manager.clientFor(left).send("POST", "/v1/heartbeat", body.replace("such", "\\n")));
+    }
+
+    @Test
+    void managerWithoutTunnelIsNotListedAsHub() throws Exception {
+        assertEquals(1, get("/v1/mesh").path("hubs").size());
+        manager.context
+                .presence()
+                .recordHeartbeat(
+                        manager.context.self(),
+                        new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", Heartbeat.NO_TUNNEL, 0));
+        assertEquals(0, get("/v1/mesh").path("hubs").size());
     }
 }

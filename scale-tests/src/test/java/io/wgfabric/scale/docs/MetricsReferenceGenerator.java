@@ -46,7 +46,7 @@ final class MetricsReferenceGenerator {
 
     /** Returns the metrics of an agent for which every optional value is present. */
     private static String agentMetrics() {
-        PeerStats stats = new PeerStats(1, null, List.of(TunnelStatus.direct(NodeId.of(1), 0L)));
+        PeerStats stats = new PeerStats(1, null, List.of(TunnelStatus.direct(NodeId.of(1), 0L)), 0);
         Instant time = Instant.EPOCH;
         return new NodeMetrics(
                         "",

@@ -1,0 +1,46 @@
+package io.wgfabric.core.wire;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.TunnelStatus;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The messages with which an operator makes one node ping another through their tunnel. */
+public final class ProbeMessages {
+    private ProbeMessages() {}
+
+    /** The body of {@code POST /v1/nodes/{id}/probe}. The peer is a node name or ID. */
+    public record ProbeRequest(String peer) {
+        public ProbeRequest {
+            Objects.requireNonNull(peer);
+        }
+    }
+
+    /** A manager's instruction on a node's watch stream. It is repeated with the same ID until the result arrives. */
+    public record ProbeInstruction(long id, NodeId peer, Address address) {
+        public ProbeInstruction {
+            Objects.requireNonNull(peer);
+            Objects.requireNonNull(address);
+        }
+    }
+
+    /**
+     * The body of {@code POST /v1/probe-results}.
+     *
+     * @param tunnel the tunnel after the ping; null if the node has no report on it
+     */
+    public record ProbeResult(
+            long id, boolean answered, @Nullable TunnelStatus tunnel) {}
+
+    /**
+     * The outcome of a probe.
+     *
+     * @param answered whether the peer answered; absent if the node did not run the probe, because it is offline, does
+     *     not connect on demand or did not respond in time
+     * @param pair the tunnel after the ping; absent if the node has no report on it
+     */
+    public record ProbeResponse(@Nullable Boolean answered, ApiResponses.@Nullable PairInfo pair) {
+        public static final ProbeResponse NOT_RUN = new ProbeResponse(null, null);
+    }
+}
