@@ -47,6 +47,9 @@ public final class ManagerHttpClient {
     /** The maximum size of each cache, which grows only if addresses keep changing. */
     private static final int MAX_CACHE_ENTRIES = 64;
 
+    /** The address to try first for each host. What one client learns holds for all. */
+    private static final Map<String, InetAddress> PREFERRED = new ConcurrentHashMap<>();
+
     /** Thrown if no connection through the proxy could be established. The request was not sent. */
     static final class ProxyException extends IOException {
         private static final long serialVersionUID = 1L;
@@ -81,9 +84,6 @@ public final class ManagerHttpClient {
     private final ProxySettings proxies;
     private final Predicate<String> isDirect;
     private final Map<ClientKey, HttpClient> clients = new ConcurrentHashMap<>();
-
-    /** The address to try first for each host. */
-    private final Map<String, InetAddress> preferred = new ConcurrentHashMap<>();
 
     /**
      * @param connectTimeout the timeout for each address
@@ -152,7 +152,7 @@ public final class ManagerHttpClient {
         Optional<String> proxy = proxies.proxyFor(manager).filter(any -> !isDirect.test(manager));
         String host = UnderlayAddressFinder.hostOf(proxy.orElse(manager));
         List<InetAddress> resolved = resolve(host);
-        InetAddress last = preferred.get(host);
+        InetAddress last = PREFERRED.get(host);
         List<@Nullable InetAddress> addresses = new ArrayList<>(resolved);
         if (addresses.isEmpty()) {
             addresses.add(last);
@@ -233,11 +233,11 @@ public final class ManagerHttpClient {
     }
 
     private void prefer(Attempt attempt) {
-        if (preferred.size() > MAX_CACHE_ENTRIES) {
-            preferred.clear();
+        if (PREFERRED.size() > MAX_CACHE_ENTRIES) {
+            PREFERRED.clear();
         }
         if (attempt.address() != null) {
-            preferred.put(attempt.host(), attempt.address());
+            PREFERRED.put(attempt.host(), attempt.address());
         }
     }
 

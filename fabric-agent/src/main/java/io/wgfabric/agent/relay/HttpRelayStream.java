@@ -42,7 +42,7 @@ final class HttpRelayStream {
     private static final int CHUNK_BYTES = 60 << 10;
 
     /** The most chunks that wait for the connection. Further frames are dropped, as by a congested link. */
-    private static final int MAX_QUEUED_CHUNKS = 16;
+    private static final int MAX_QUEUED_CHUNKS = 8;
 
     /** The most TLS records that wait for the event loop. */
     private static final int READ_AHEAD = 16;
@@ -53,8 +53,8 @@ final class HttpRelayStream {
     /** The traffic after which native encryption is worth its memory and a second pair of connections. */
     private static final long NATIVE_CRYPTO_AFTER_BYTES = 256 << 10;
 
-    /** How long the relay may take to respond to a request or to return a ping. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(8);
+    /** How long the relay may take to respond to a request or to return a ping. Exceeds the connect timeout. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(12);
 
     interface Listener {
         void onOpen();
@@ -87,6 +87,8 @@ final class HttpRelayStream {
     private @Nullable Download download;
     private @Nullable Upload upload;
     private long transferredBytes;
+    private boolean lacksNativeCrypto = NativeCryptoInstaller.isPending();
+    private boolean lastUploadFailed;
     private boolean awaitsResponse;
     private boolean closed;
 
@@ -110,12 +112,12 @@ final class HttpRelayStream {
                 : HttpResponse.BodySubscribers.discarding();
         request("GET", BodyPublishers.noBody(), handler, outcome -> {
             if (started.equals(download)) {
-                end(outcome);
+                endAfterUpload(outcome);
             }
         });
     }
 
-    /** Sends a frame to this node itself, and ends the stream if it does not return. This also refreshes the session. */
+    /** Sends a frame to this node itself, and ends the stream if nothing arrives. This also refreshes the session. */
     void ping() {
         startTimeout();
         // The ping bypasses the queue's limit, so that congestion does not drop it.
@@ -169,11 +171,13 @@ final class HttpRelayStream {
         }
     }
 
-    /** The next request starts only now, which keeps the frames in order. */
+    /** The next request starts only now, which keeps the frames in order. One may fail on a stale pooled connection. */
     private void onUploadEnded(String outcome) {
-        boolean expected = upload != null && upload.finished;
+        boolean failed = upload == null || !upload.finished;
+        boolean continues = !failed || !lastUploadFailed;
+        lastUploadFailed = failed;
         upload = null;
-        if (expected) {
+        if (continues) {
             flush();
         } else {
             end(outcome);
@@ -203,14 +207,15 @@ final class HttpRelayStream {
     }
 
     private void countTraffic(int bytes) {
-        if (transferredBytes < NATIVE_CRYPTO_AFTER_BYTES && transferredBytes + bytes >= NATIVE_CRYPTO_AFTER_BYTES) {
+        transferredBytes += bytes;
+        if (lacksNativeCrypto && transferredBytes >= NATIVE_CRYPTO_AFTER_BYTES) {
+            lacksNativeCrypto = false;
             requests.execute(() -> {
-                if (NativeCryptoInstaller.installOnDemand()) {
+                if (NativeCryptoInstaller.install()) {
                     loop.execute(this::replaceConnections);
                 }
             });
         }
-        transferredBytes += bytes;
     }
 
     /** Moves to new connections without losing a frame. A connection keeps the cipher that it started with. */
@@ -223,9 +228,16 @@ final class HttpRelayStream {
     }
 
     private void end(String reason) {
+        endAfterUpload(reason);
+        close();
+    }
+
+    /** Lets the queued frames leave before the timeout. The relay also ends its response when UDP works again. */
+    private void endAfterUpload(String reason) {
         if (!closed) {
             LOGGER.log(Level.DEBUG, "The stream from the relay at {0} has ended: {1}", manager, reason);
-            close();
+            closed = true;
+            responseTimer.schedule(TIMEOUT.toMillis());
             listener.onEnd();
         }
     }
@@ -315,21 +327,14 @@ final class HttpRelayStream {
         public void onNext(List<ByteBuffer> buffers) {
             loop.execute(() -> {
                 if (!closed) {
+                    onAlive();
                     for (ByteBuffer buffer : buffers) {
                         countTraffic(buffer.remaining());
-                        decoder.decode(buffer, this::onFrame);
+                        decoder.decode(buffer, listener::onFrame);
                     }
                     Objects.requireNonNull(subscription).request(1);
                 }
             });
-        }
-
-        /** Only the ping proves that both connections work. */
-        private void onFrame(ByteBuf frame) {
-            if (RelayFrame.node(frame) == self) {
-                onAlive();
-            }
-            listener.onFrame(frame);
         }
 
         private void onAlive() {

@@ -24,15 +24,15 @@ public final class NativeCryptoInstaller {
         allowedOnDemand = true;
     }
 
-    /** Installs the provider if the main program {@linkplain #allowOnDemand allows it}, and returns whether it did. */
-    public static boolean installOnDemand() {
-        return allowedOnDemand && install();
+    /** Returns whether the main program {@linkplain #allowOnDemand allows} an installation that has not been tried yet. */
+    public static boolean isPending() {
+        return allowedOnDemand;
     }
 
     /**
      * Installs the native crypto provider as the process-wide default. Does nothing if the provider cannot be loaded.
-     * Open connections keep their provider. Call this only from a main program: a library leaves the choice to its
-     * application.
+     * Open connections keep their provider. Call this only from a main program or if {@link #isPending}: a library
+     * leaves the choice to its application.
      *
      * @return whether the provider was installed
      */
@@ -49,6 +49,8 @@ public final class NativeCryptoInstaller {
             }
         } catch (ReflectiveOperationException | RuntimeException | Error e) {
             LOGGER.log(Level.DEBUG, "Falling back to the JDK crypto provider: {0}", e.toString());
+        } finally {
+            allowedOnDemand = false;
         }
         return false;
     }

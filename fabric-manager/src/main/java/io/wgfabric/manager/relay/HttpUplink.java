@@ -1,13 +1,14 @@
 package io.wgfabric.manager.relay;
 
 import io.netty.buffer.ByteBuf;
+import io.wgfabric.agent.relay.RelayFrame;
 import io.wgfabric.agent.relay.RelayFrameDecoder;
+import io.wgfabric.agent.udp.UdpEventLoop;
 import io.wgfabric.manager.http.RestRequest;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,16 +16,22 @@ import org.jspecify.annotations.Nullable;
  * has, so a fast sender is slowed down by TCP. Confined to the relay's event loop.
  */
 final class HttpUplink {
+    /** The pause after a read's worth of bytes that were not forwarded. It bounds the work that a sender can waste. */
+    private static final long PAUSE_MILLIS = 10;
+
     private final RestRequest.BodyStream body;
-    private final Executor loop;
-    private final Consumer<ByteBuf> receiver;
+    private final UdpEventLoop loop;
+    private final Predicate<ByteBuf> forwarder;
     private final RelayFrameDecoder decoder = new RelayFrameDecoder();
     private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
-    HttpUplink(RestRequest.BodyStream body, Executor loop, Consumer<ByteBuf> receiver) {
+    private int unforwardedBytes;
+
+    /** @param forwarder returns whether it has forwarded the frame */
+    HttpUplink(RestRequest.BodyStream body, UdpEventLoop loop, Predicate<ByteBuf> forwarder) {
         this.body = body;
         this.loop = loop;
-        this.receiver = receiver;
+        this.forwarder = forwarder;
     }
 
     /** Starts reading. The result completes when the body ends or fails, or on {@link #close}. */
@@ -34,15 +41,29 @@ final class HttpUplink {
     }
 
     private void read() {
-        body.read().whenCompleteAsync((bytes, failure) -> onRead(bytes), loop);
+        if (!ended.isDone()) {
+            body.read().whenCompleteAsync((bytes, failure) -> onRead(bytes), loop);
+        }
     }
 
     private void onRead(byte @Nullable [] bytes) {
         if (bytes == null || bytes.length == 0) {
             close();
         } else if (!ended.isDone()) {
-            decoder.decode(ByteBuffer.wrap(bytes), receiver);
-            read();
+            unforwardedBytes += bytes.length;
+            decoder.decode(ByteBuffer.wrap(bytes), this::forward);
+            if (unforwardedBytes < RestRequest.BodyStream.READ_BYTES) {
+                read();
+            } else {
+                unforwardedBytes = 0;
+                loop.newTimer(this::read).schedule(PAUSE_MILLIS);
+            }
+        }
+    }
+
+    private void forward(ByteBuf frame) {
+        if (forwarder.test(frame)) {
+            unforwardedBytes -= RelayFrame.LENGTH_BYTES + frame.readableBytes();
         }
     }
 

@@ -131,10 +131,8 @@ public final class Relay implements AutoCloseable {
     private CompletionStage<@Nullable Void> startUplink(Session session, RestRequest.BodyStream body) {
         Optional.ofNullable(session.uplink).ifPresent(HttpUplink::close);
         session.uplink = new HttpUplink(body, loop, frame -> {
-            if (RelayFrame.node(frame) == session.bits) {
-                session.refreshedMillis = UdpEventLoop.nowMillis();
-            }
-            forward(session, frame);
+            session.refreshedMillis = UdpEventLoop.nowMillis();
+            return forward(session, frame);
         });
         return session.uplink.start();
     }
@@ -188,18 +186,20 @@ public final class Relay implements AutoCloseable {
         }
     }
 
-    private void forward(Session source, ByteBuf frame) {
+    /** Returns whether the frame was forwarded. */
+    private boolean forward(Session source, ByteBuf frame) {
         Session destination = sessions.get(RelayFrame.node(frame));
         RelayDownlink downlink = destination == null ? null : destination.downlink;
         if (destination == null || downlink == null || !mayConnect(source, destination)) {
-            return;
+            return false;
         }
         if (limiter.tryAcquire(source.account, frame.readableBytes(), UdpEventLoop.nowMillis())
                 && downlink.send(RelayFrame.slot(frame), source.bits, RelayFrame.payload(frame))) {
             forwardedBytes.add(frame.readableBytes());
-        } else {
-            droppedPackets.increment();
+            return true;
         }
+        droppedPackets.increment();
+        return false;
     }
 
     /** Two spokes, and thus two tenants, have no tunnel. A frame to the sender itself tests its transport. */
