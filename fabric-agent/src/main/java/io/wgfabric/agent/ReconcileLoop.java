@@ -399,6 +399,10 @@ final class ReconcileLoop {
         boolean linksUnchanged =
                 !actual.spare().exists() && plan.changes().stream().allMatch(PeerChange.class::isInstance);
         cachedLinks = linksUnchanged ? actual.filterPeers(Set.of()) : null;
+        if (plan.changes().stream().allMatch(change -> change.slot() == ObservedWireGuardState.SPARE)) {
+            // If these changes fail, a key rotation stalls, but the main interface still carries traffic.
+            reporter.health().onBackendSuccess();
+        }
         try {
             tunnel.apply(plan.changes());
             paths.commit();

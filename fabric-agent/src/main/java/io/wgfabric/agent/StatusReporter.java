@@ -30,6 +30,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -156,6 +157,8 @@ final class StatusReporter {
         List<Netmap.Member> peers = new ArrayList<>(netmap == null ? List.of() : netmap.agents());
         peers.removeIf(peer -> peer.id().equals(node) || peer.addresses().isEmpty());
         Collections.shuffle(peers);
+        // Managers are the most likely to be up.
+        peers.sort(Comparator.comparing(peer -> peer.api() == null));
         return peers.isEmpty()
                 || peers.stream()
                         .limit(MAX_ISOLATION_PINGS)

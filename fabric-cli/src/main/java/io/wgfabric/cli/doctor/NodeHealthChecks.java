@@ -273,7 +273,7 @@ final class NodeHealthChecks {
                 tls > 0
                         ? warning(
                                 "relay",
-                                "UDP is blocked to " + tls + ofAll + ", so traffic is relayed over TLS",
+                                "UDP is blocked to " + tls + ofAll + ", so relayed traffic uses TLS",
                                 remedy)
                         : ok("relay", udp + ofAll + " reachable over UDP"));
     }
