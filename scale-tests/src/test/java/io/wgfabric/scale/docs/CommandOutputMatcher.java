@@ -34,8 +34,8 @@ final class CommandOutputMatcher {
         rules.put(Pattern.compile("\\bjoin:[0-9a-f]+"), "join:ID");
         rules.put(Pattern.compile("\\bfd[0-9a-f]{2}:[0-9a-f]{1,4}:[0-9a-f]{1,4}::"), "fd::");
         rules.put(Pattern.compile("\\b[0-9a-f]{12,}\\b"), "HEX");
-        rules.put(Pattern.compile("\\b([0-9]+(\\.[0-9]+)?(ms|[smhdBKMG]|[KMG]i?B| bytes| MiB| s)\\b ?)+"), "QUANTITY ");
         rules.put(Pattern.compile("\\b[0-9.]+[KMG]?/[0-9.]+[KMG]?\\b(?!/)"), "TRAFFIC");
+        rules.put(Pattern.compile("\\b([0-9]+(\\.[0-9]+)?(ms|[smhdBKMG]|[KMG]i?B| bytes| MiB| s)\\b ?)+"), "QUANTITY ");
         rules.put(Pattern.compile("(?i)\\b(revision|number) +[0-9]+"), "$1 N");
         // A ping with a deadline sends packets until one is answered.
         rules.put(Pattern.compile("^[0-9]+ packets transmitted, [1-9][0-9]* received, .*"), "PING ANSWERED");
