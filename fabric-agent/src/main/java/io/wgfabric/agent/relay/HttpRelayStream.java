@@ -190,20 +190,24 @@ final class HttpRelayStream {
             BodyPublisher body,
             HttpResponse.BodyHandler<@Nullable Void> handler,
             Consumer<String> done) {
-        var unused = CompletableFuture.supplyAsync(
-                        () -> client.stream(manager, method, RelayFrame.HTTP_PATH, body, handler), requests)
-                .thenComposeAsync(this::cancelOnClose, loop)
+        var unused = CompletableFuture.completedFuture(body)
+                .thenComposeAsync(
+                        content -> {
+                            var exchange = client.stream(manager, method, RelayFrame.HTTP_PATH, content, handler);
+                            loop.execute(() -> cancelOnClose(exchange));
+                            return exchange;
+                        },
+                        requests)
                 .handle((response, failure) -> failure == null ? "status " + response.statusCode() : failure.toString())
                 .thenAcceptAsync(done, loop);
     }
 
-    private <T> CompletableFuture<T> cancelOnClose(CompletableFuture<T> exchange) {
+    private void cancelOnClose(CompletableFuture<?> exchange) {
         exchanges.removeIf(CompletableFuture::isDone);
         exchanges.add(exchange);
         if (closed) {
             exchange.cancel(true);
         }
-        return exchange;
     }
 
     private void countTraffic(int bytes) {
