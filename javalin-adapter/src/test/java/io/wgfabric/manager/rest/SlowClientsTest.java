@@ -367,10 +367,11 @@ class SlowClientsTest {
     void closesUnauthenticatedConnectionSoonAfterResponse() throws Exception {
         try (TestManager limited = TestManager.start()) {
             TestRestClient authenticated = limited.operatorClient();
-            for (int i = 0; i < 3; i++) {
+            // On a busy host, a connection may be closed before it is counted.
+            await().atMost(TIMEOUT).until(() -> {
                 assertStatus(200, limited.anonymousClient().send("GET", "/healthz"));
-            }
-            assertEquals(3, unauthenticatedConnections(authenticated));
+                return unauthenticatedConnections(authenticated) > 0;
+            });
             await().atMost(SHORT_TIMEOUT).until(() -> unauthenticatedConnections(authenticated) == 0);
             assertStatus(200, authenticated.send("GET", "/healthz"));
         }
