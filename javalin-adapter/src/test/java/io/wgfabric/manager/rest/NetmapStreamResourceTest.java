@@ -518,7 +518,8 @@ class NetmapStreamResourceTest {
         restart(Duration.ofSeconds(1), 9_000);
         TestManager.JoinedNode slow = manager.join("lazy");
         try (SSLSocket socket = openStalledStream(slow)) {
-            updateUntilDropped(slow);
+            await().until(() -> streamCount() == 1);
+updateUntilDropped(slow);
             assertTrue(socket.isConnected());
         }
     }
@@ -546,7 +547,6 @@ class NetmapStreamResourceTest {
     }
 
     private void updateUntilDropped(TestManager.JoinedNode slow) {
-        await().until(() -> streamCount() == 1);
         int[] number = {0};
         await().atMost(Duration.ofSeconds(90))
                 .pollInterval(Duration.ofMillis(20))
