@@ -1,6 +1,7 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.firewall.DropReason;
+import io.wgfabric.agent.heartbeat.ReconcileStatus;
 import io.wgfabric.agent.metrics.NodeMetrics;
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.metrics.TrafficCounter;

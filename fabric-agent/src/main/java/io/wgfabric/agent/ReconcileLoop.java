@@ -5,6 +5,7 @@ import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.dns.DnsConfigurator;
 import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.agent.firewall.PacketFilterStatus;
+import io.wgfabric.agent.heartbeat.ReconcileStatus;
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.paths.PathReport;
 import io.wgfabric.agent.paths.PathSelector;

@@ -519,7 +519,7 @@ class NetmapStreamResourceTest {
         TestManager.JoinedNode slow = manager.join("lazy");
         try (SSLSocket socket = openStalledStream(slow)) {
             await().until(() -> streamCount() == 1);
-updateUntilDropped(slow);
+            updateUntilDropped(slow);
             assertTrue(socket.isConnected());
         }
     }

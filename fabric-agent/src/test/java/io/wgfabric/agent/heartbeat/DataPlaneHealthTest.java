@@ -1,4 +1,4 @@
-package io.wgfabric.agent;
+package io.wgfabric.agent.heartbeat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;

@@ -1,4 +1,4 @@
-package io.wgfabric.agent;
+package io.wgfabric.agent.heartbeat;
 
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;
@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Skips redundant heartbeats while a node is idle. As long as the open netmap stream proves liveness, the node sends
  * one only when its status changes, and every {@link NodePresenceTracker#IDLE_HEARTBEAT_INTERVAL}. Not thread-safe.
  */
-final class IdleHeartbeatSuppressor {
+public final class IdleHeartbeatSuppressor {
     private static final long IDLE_PERIOD =
             NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.dividedBy(NodePresenceTracker.HEARTBEAT_INTERVAL);
 
@@ -40,7 +40,7 @@ final class IdleHeartbeatSuppressor {
      * @param openStream the number of the open watch stream, or 0 if there is none
      * @param status supplies the heartbeat fields whose changes must be reported immediately
      */
-    boolean trySkip(long openStream, Supplier<Heartbeat> status) {
+    public boolean trySkip(long openStream, Supplier<Heartbeat> status) {
         if (lastStatus == null
                 || lastCopy == 0
                 || openStream != stream
@@ -54,17 +54,17 @@ final class IdleHeartbeatSuppressor {
     }
 
     /** Returns whether this heartbeat is the first in a cycle of the given length. Skipped heartbeats count. */
-    boolean isPeriodStart(int period) {
+    public boolean isPeriodStart(int period) {
         return count % period <= skipped;
     }
 
     /** Returns whether this heartbeat is the last in a cycle of the given length. Skipped heartbeats count. */
-    boolean isPeriodEnd(int period) {
+    public boolean isPeriodEnd(int period) {
         return (count + 1) % period <= skipped;
     }
 
     /** Returns whether a second manager should get this heartbeat too, and if so, assumes that it does. */
-    boolean tryCopy() {
+    public boolean tryCopy() {
         if (count + 1 - lastCopy < (isIdle() && lastCopy > 0 ? IDLE_COPY_PERIOD : COPY_PERIOD)) {
             return false;
         }
@@ -73,12 +73,12 @@ final class IdleHeartbeatSuppressor {
     }
 
     /** Returns whether the heartbeat that was just skipped is halfway between two that are sent. */
-    boolean isHalfway() {
+    public boolean isHalfway() {
         return skipped == IDLE_PERIOD / 2;
     }
 
     /** Records that a heartbeat is being sent. This ends the idle mode, in which heartbeats are skipped. */
-    void recordSent() {
+    public void recordSent() {
         count++;
         skipped = 0;
         lastStatus = null;
@@ -89,17 +89,17 @@ final class IdleHeartbeatSuppressor {
      *
      * @param quiet false for an older manager, which expects heartbeats twice as often
      */
-    void enterIdle(long openStream, Heartbeat status, boolean quiet) {
+    public void enterIdle(long openStream, Heartbeat status, boolean quiet) {
         idlePeriod = quiet ? IDLE_PERIOD : IDLE_PERIOD / 2;
         stream = openStream;
         lastStatus = openStream == 0 ? null : status;
     }
 
-    boolean isIdle() {
+    public boolean isIdle() {
         return lastStatus != null;
     }
 
-    int count() {
+    public int count() {
         return count;
     }
 }

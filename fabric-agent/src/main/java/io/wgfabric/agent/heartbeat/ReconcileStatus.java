@@ -1,4 +1,4 @@
-package io.wgfabric.agent;
+package io.wgfabric.agent.heartbeat;
 
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
@@ -16,13 +16,13 @@ import java.util.List;
  * @param awaited the nodes that this node is waiting for, if nothing else is pending and they are few enough to report
  * @param observedAt when the statistics were read
  */
-record ReconcileStatus(
+public record ReconcileStatus(
         StateVersion applied, StateVersion converged, List<NodeId> awaited, PeerStats stats, Instant observedAt) {
-    static final ReconcileStatus NONE =
+    public static final ReconcileStatus NONE =
             new ReconcileStatus(StateVersion.NONE, StateVersion.NONE, List.of(), PeerStats.NONE, Instant.EPOCH);
 
     /** Returns the new status after a reconcile pass. The pass applied {@code plan} for the given netmap version. */
-    ReconcileStatus after(StateVersion version, ReconcilePlan plan, PeerStats newStats, Instant time) {
+    public ReconcileStatus after(StateVersion version, ReconcilePlan plan, PeerStats newStats, Instant time) {
         boolean reportAwaited = plan.changes().isEmpty() && plan.pendingPeers().size() <= Heartbeat.MAX_AWAITED;
         return new ReconcileStatus(
                 version,
@@ -33,11 +33,11 @@ record ReconcileStatus(
     }
 
     /** Returns the new status after a reconcile pass that kept the tunnels down. */
-    static ReconcileStatus withoutTunnels(StateVersion version, Instant time) {
+    public static ReconcileStatus withoutTunnels(StateVersion version, Instant time) {
         return new ReconcileStatus(version, version, List.of(), PeerStats.NONE, time);
     }
 
-    boolean hasSameProgress(ReconcileStatus previous) {
+    public boolean hasSameProgress(ReconcileStatus previous) {
         return applied.equals(previous.applied)
                 && converged.equals(previous.converged)
                 && awaited.equals(previous.awaited)

@@ -1,4 +1,4 @@
-package io.wgfabric.agent;
+package io.wgfabric.agent.heartbeat;
 
 import io.wgfabric.api.node.TunnelPath;
 import io.wgfabric.api.node.TunnelStatus;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Decides whether this node can pass traffic. It cannot if WireGuard keeps failing, or if it reaches no relay and no
  * peer. Unreachable peers alone never count, because the fault may be theirs. Thread-safe.
  */
-final class DataPlaneHealth {
+public final class DataPlaneHealth {
     /** How long a fault must last before it is reported. */
     static final Duration GRACE_PERIOD = Duration.ofSeconds(15);
 
@@ -39,18 +39,18 @@ final class DataPlaneHealth {
     private boolean isIsolated;
 
     /** @param reachesPeer pings some peers; runs on the executor, and only while no relay is reachable */
-    DataPlaneHealth(InstantSource clock, Executor executor, BooleanSupplier reachesPeer) {
+    public DataPlaneHealth(InstantSource clock, Executor executor, BooleanSupplier reachesPeer) {
         this.clock = clock;
         this.executor = executor;
         this.reachesPeer = reachesPeer;
     }
 
-    synchronized void onBackendSuccess() {
+    public synchronized void onBackendSuccess() {
         backendFailingSince = null;
         backendFailure = null;
     }
 
-    synchronized void onBackendFailure(String message) {
+    public synchronized void onBackendFailure(String message) {
         Instant now = clock.instant();
         if (backendFailingSince == null) {
             backendFailingSince = now;
@@ -61,14 +61,14 @@ final class DataPlaneHealth {
     }
 
     /** Restarts the grace period. Relays are expected to be unreachable while the managers are. */
-    synchronized void resetIsolation() {
+    public synchronized void resetIsolation() {
         nextTest = null;
         isVerified = false;
         isIsolated = false;
     }
 
     /** Evaluates the current paths. An idle node that has lost all relays pings its peers until one answers. */
-    synchronized void update(boolean lacksRelay, List<TunnelStatus> tunnels) {
+    public synchronized void update(boolean lacksRelay, List<TunnelStatus> tunnels) {
         if (!lacksRelay) {
             resetIsolation();
         } else if (nextTest == null) {
@@ -98,7 +98,7 @@ final class DataPlaneHealth {
     }
 
     /** Returns why this node cannot pass traffic, or null if it can. */
-    synchronized @Nullable String failure() {
+    public synchronized @Nullable String failure() {
         return backendFailure == null && isIsolated ? ISOLATED : backendFailure;
     }
 }
