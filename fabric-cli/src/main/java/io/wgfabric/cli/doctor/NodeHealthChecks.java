@@ -271,10 +271,7 @@ final class NodeHealthChecks {
         String ofAll = " of " + relays.size() + " relays";
         return Optional.of(
                 tls > 0
-                        ? warning(
-                                "relay",
-                                "UDP is blocked to " + tls + ofAll + ", so relayed traffic uses TLS",
-                                remedy)
+                        ? warning("relay", "UDP is blocked to " + tls + ofAll + ", so relayed traffic uses TLS", remedy)
                         : ok("relay", udp + ofAll + " reachable over UDP"));
     }
 }
