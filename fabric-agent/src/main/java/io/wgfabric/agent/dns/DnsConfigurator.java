@@ -59,6 +59,7 @@ public final class DnsConfigurator {
     private @Nullable ResolverRegistration registration;
     private String lastError = "";
     private long lastAttemptNanos;
+    private long hostsFileModified;
 
     /** The state of the host at the last {@link #reconcile}; null if DNS is disabled on this host. */
     private HostNamePublisher.@Nullable Host host;
@@ -111,7 +112,7 @@ public final class DnsConfigurator {
         host = enabled && managesHostDns
                 ? new HostNamePublisher.Host(hostname, underlayHosts, hostResolver, addresses)
                 : null;
-        updateNames(netmap);
+        publishNames(netmap);
         NetworkInterface link = NetworkInterface.getByName(interfaceName);
         if (link == null || self.addresses().isEmpty()) {
             return;
@@ -146,7 +147,18 @@ public final class DnsConfigurator {
     }
 
     /** Updates only the DNS names of the nodes. No other DNS setting may have changed since {@link #reconcile}. */
+    @SuppressWarnings("ReferenceEquality")
     public void updateNames(Netmap netmap) {
+        // An idle node calls this periodically, and must not keep retrying a file that it may not write.
+        long modified = HostsFile.DEFAULT_PATH.toFile().lastModified();
+        DnsServer.DnsConfig current = config;
+        if (modified != hostsFileModified || current == null || current.netmap() != netmap) {
+            hostsFileModified = modified;
+            publishNames(netmap);
+        }
+    }
+
+    private void publishNames(Netmap netmap) {
         if (host == null) {
             names.clear();
         } else {
