@@ -170,7 +170,8 @@ final class DesiredTunnelStateFactory {
                 member.keys().main(),
                 path.spare() == null ? null : member.keys().spare(),
                 onSpare ? ObservedWireGuardState.SPARE : ObservedWireGuardState.MAIN,
-                path.renewsSession() || Reachability.initiates(self, member),
+                // The two ends may disagree on whether the pair has to move, so either may start the handshake.
+                true,
                 path.main(),
                 path.spare(),
                 // WireGuard starts a handshake when a keepalive is switched on.

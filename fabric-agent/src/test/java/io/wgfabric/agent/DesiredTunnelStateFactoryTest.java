@@ -23,6 +23,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
@@ -136,6 +137,23 @@ class DesiredTunnelStateFactoryTest {
                             .map(peer -> Set.copyOf(peer.allowedIps()))
                             .toList());
         }
+    }
+
+    @Test
+    void eitherEndOfOnDemandPairMayStartHandshake() {
+        Member self = member(2, ownKeys.publicKeys(), underlay(2), Phase.MOVE_BACK);
+        Member newer = member(1, otherKeys, underlay(1), null);
+        Member older = member(3, WireGuardKeys.generate().publicKeys(), underlay(3), null);
+        PeerPath path = new PeerPath.OnDemand(Endpoint.parse("127.81.0.1:61000"), null, true, false);
+        var context = new DesiredTunnelStateFactory.LocalContext(
+                Map.of(newer.id(), path, older.id(), path), null, 1420, List.of(), null, pair -> null);
+        Netmap netmap = netmapOf(5, prefixes("10.0.0.0/24"), List.of(newer, self, older));
+
+        List<DesiredPeer> peers =
+                DesiredTunnelStateFactory.of(netmap, self, ownKeys, context).peers();
+
+        assertEquals(
+                List.of(true, true), peers.stream().map(DesiredPeer::initiator).toList());
     }
 
     @Test

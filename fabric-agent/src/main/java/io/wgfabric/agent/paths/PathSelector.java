@@ -224,7 +224,7 @@ public final class PathSelector implements AutoCloseable {
             active.remove(peer.id());
             if (!isListedAsStatic(peer) || connection.millisSinceCheck() < CHECK_PROOF_MILLIS) {
                 onDemand.add(peer);
-                if (input.self().preparesSpare() || input.self().usesSpare() || migrates(input, peer, connection)) {
+                if (needsSpare(input, peer, connection)) {
                     onSpare.add(peer);
                 }
             }
@@ -292,6 +292,15 @@ public final class PathSelector implements AutoCloseable {
                     observed && input.isLive(peer, slot)));
         }
         return manager.update(slot, updates);
+    }
+
+    /** An entry on the spare interface stays for the whole rotation, because the peer may already have moved to it. */
+    private boolean needsSpare(Input input, Member peer, Snapshot main) {
+        boolean hasEntry = selected.get(peer.id()) instanceof PeerPath.OnDemand path && path.spare() != null;
+        return input.self().preparesSpare()
+                || input.self().usesSpare()
+                || (hasEntry && peer.usesSpare())
+                || migrates(input, peer, main);
     }
 
     /** A pair moves to the spare interface only if it has traffic. Once there, it stays until it is moved back. */

@@ -169,6 +169,13 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
 
         assertTrue(active.migrates());
         assertNotNull(active.spare());
+
+        // The connection is idle again, but the peer may have completed its move.
+        connections.retain(InterfaceSlot.MAIN, peer -> false);
+        PeerPath.OnDemand idle = onDemandPath(self, rotating);
+        assertFalse(idle.migrates());
+        assertNotNull(idle.spare());
+        assertNull(onDemandPath(self, peer(4, "127.0.0.4")).spare());
     }
 
     @Test
