@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Two timeouts adapt to network and host latency, because messages must take much less than the election timeout
  * (section 3.4). The leader timeout exceeds the heartbeat gaps observed from live leaders, and the campaign timeout
  * exceeds the observed round trips. Each member adapts independently. This is safe because no safety rule depends on
- * time, and live because a leader sends at least two heartbeats within the minimum timeout of any member.
+ * time, and live because a leader sends at least two heartbeats within the minimum timeout of any member, unless that
+ * member has agreed to wait longer for an idle leader.
  */
 final class ElectionHandler {
     /** The number of election timeouts after which a leader counts as stable. The minimum timeout is the unit. */
@@ -44,6 +45,8 @@ final class ElectionHandler {
     private boolean yielding;
 
     private long deadline = -1;
+
+    /** The time from which the leader's silence counts. It is in the future while an idle leader owes no heartbeat. */
     private long lastLeaderContact = NEVER;
 
     /** The term of the election that this member is trying to win. It is 0 if there is none. */
@@ -112,6 +115,25 @@ final class ElectionHandler {
         lastLeaderContact = core.now;
         onLeaderKnown();
         resetTimer();
+    }
+
+    /** Postpones the election and extends the lease after the contact in which the leader said that it is idle. */
+    void onLeaderIdle() {
+        lastLeaderContact += core.settings.idleHeartbeatMillis();
+        deadline += core.settings.idleHeartbeatMillis();
+    }
+
+    /** Undoes {@link #onLeaderIdle}, so that an idle leader that crashes is replaced as fast as a busy one. */
+    void onLeaderDisconnected() {
+        if (lastLeaderContact > core.now) {
+            lastLeaderContact = core.now;
+            resetTimer();
+        }
+    }
+
+    /** Returns the time for which an idle leader may still be silent, or 0. */
+    long remainingIdleMillis() {
+        return Math.max(0, lastLeaderContact - core.now);
     }
 
     /**

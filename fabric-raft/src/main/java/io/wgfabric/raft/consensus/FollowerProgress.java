@@ -23,6 +23,10 @@ final class FollowerProgress {
 
     boolean probeSent;
     boolean heartbeatDue = true;
+
+    /** Whether the follower has agreed to the idle heartbeat interval, and has not been sent a request since. */
+    boolean idle;
+
     long lastContact;
     /**
      * The time when the follower last acknowledged this member as leader. Responses from a voter that lost its disk do
@@ -53,6 +57,16 @@ final class FollowerProgress {
         this.nextIndex = nextIndex;
         this.lastContact = now;
         this.confirmedAt = now;
+    }
+
+    /** Records that a request is sent. The silence of an idle follower counts only from now. */
+    void onRequestSent(long now) {
+        heartbeatDue = false;
+        if (idle) {
+            idle = false;
+            lastContact = now;
+            confirmedAt = now;
+        }
     }
 
     int inflight() {

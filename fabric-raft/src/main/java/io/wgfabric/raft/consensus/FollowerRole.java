@@ -69,7 +69,16 @@ final class FollowerRole {
         // Committed entries match every later leader's log (Leader Completeness), so they also count as verified.
         long matchIndex = Math.max(verifiedIndex, core.commitIndex);
         core.probation.advance(from);
-        core.send(from, new AppendResponse(core.term, round, true, core.probation.indexToAcknowledge(matchIndex), 0));
+        boolean idle = request.idle()
+                && core.settings.isAdaptive()
+                && core.connected.contains(from)
+                && !core.probation.isActive();
+        if (idle) {
+            core.elections.onLeaderIdle();
+        }
+        core.send(
+                from,
+                new AppendResponse(core.term, round, true, core.probation.indexToAcknowledge(matchIndex), 0, idle));
     }
 
     private void acceptLeader(String from) {

@@ -75,6 +75,8 @@ final class LogReplicator {
         for (String id : members) {
             peers.computeIfAbsent(id, key -> new FollowerProgress(key, core.log.lastIndex() + 1, core.now));
         }
+        // An idle follower may have failed or restarted.
+        peers.values().forEach(peer -> peer.heartbeatDue |= peer.idle);
     }
 
     /** Resumes snapshot transfers to reconnected members. The unacknowledged chunk is resent without a backoff. */
@@ -97,9 +99,9 @@ final class LogReplicator {
         return peer == null ? 0 : peer.matchIndex;
     }
 
-    /** Returns the followers that acknowledged this member as their leader within the given time. */
+    /** Returns the followers that acknowledged this member as their leader within the given time, or are idle. */
     SortedSet<String> confirmedWithin(long millis) {
-        return peersWhere(peer -> core.now - peer.confirmedAt <= millis);
+        return peersWhere(peer -> peer.idle || core.now - peer.confirmedAt <= millis);
     }
 
     SortedSet<String> confirmedRound(long round) {
@@ -178,9 +180,27 @@ final class LogReplicator {
     }
 
     long nextHeartbeat() {
-        boolean idle = core.log.lastIndex() == lastIndex
-                && lastHeartbeat - lastAppendAt >= IDLE_TIMEOUTS * core.settings.electionMillis();
-        return lastHeartbeat + (idle ? core.settings.idleHeartbeatMillis() : core.settings.heartbeatMillis());
+        return lastHeartbeat + heartbeatInterval();
+    }
+
+    /** Returns the idle interval if all connected followers, and a quorum, have agreed to it; else the regular one. */
+    long heartbeatInterval() {
+        if (!isIdle()) {
+            return core.settings.heartbeatMillis();
+        }
+        SortedSet<String> agreed = peersWhere(peer -> peer.idle);
+        agreed.add(core.self);
+        return agreed.containsAll(core.connected) && core.configuration().hasQuorum(agreed)
+                ? core.settings.idleHeartbeatMillis()
+                : core.settings.heartbeatMillis();
+    }
+
+    private boolean isIdle() {
+        return core.settings.isAdaptive()
+                && core.log.lastIndex() == lastIndex
+                && core.commitIndex == lastIndex
+                && core.now - lastAppendAt >= IDLE_TIMEOUTS * core.settings.electionMillis()
+                && !core.leaderRole.transfer.isInProgress();
     }
 
     void tick() {
@@ -263,11 +283,17 @@ final class LogReplicator {
 
     private void sendAppend(FollowerProgress peer, long previousIndex, List<RaftEntry> entries) {
         long previousTerm = core.log.term(previousIndex);
-        peer.heartbeatDue = false;
+        peer.onRequestSent(core.now);
         peer.sentCommit = Math.max(peer.sentCommit, Math.min(core.commitIndex, previousIndex + entries.size()));
         long round = core.leaderRole.reads.round();
-        AppendRequest request =
-                new AppendRequest(core.term, round, previousIndex, previousTerm, core.commitIndex, entries);
+        AppendRequest request = new AppendRequest(
+                core.term,
+                round,
+                previousIndex,
+                previousTerm,
+                core.commitIndex,
+                entries,
+                isIdle() && peer.matchIndex == lastIndex);
         core.effects.earlyMessages().add(new OutboundMessage(peer.id, request));
     }
 
@@ -293,7 +319,7 @@ final class LogReplicator {
         }
         if (peer.heartbeatDue) {
             // Index 0 matches every log and verifies no entries, so this heartbeat cannot commit anything.
-            peer.heartbeatDue = false;
+            peer.onRequestSent(core.now);
             AppendRequest heartbeat = new AppendRequest(core.term, round, 0, 0, 0, List.of());
             core.effects.earlyMessages().add(new OutboundMessage(peer.id, heartbeat));
         }
@@ -318,6 +344,7 @@ final class LogReplicator {
         if (peer == null) {
             return;
         }
+        peer.idle = response.idle();
         if (!response.success()) {
             handleRejection(peer, response);
             return;

@@ -52,7 +52,7 @@ final class MembershipChangeHandler {
         return peer != null
                 && peer.state == FollowerProgress.State.REPLICATE
                 && peer.matchIndex >= catchUpIndex
-                && core.now - peer.lastContact <= core.elections.timeout();
+                && (peer.idle || core.now - peer.lastContact <= core.elections.timeout());
     }
 
     void handleChange(RaftEvent.MembershipChange change) {

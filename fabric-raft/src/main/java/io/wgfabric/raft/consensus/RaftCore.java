@@ -128,7 +128,7 @@ public final class RaftCore {
     }
 
     /**
-     * Advances the clock that drives Raft timeouts. Adds the elapsed time, capped at one heartbeat interval. A paused
+     * Advances the clock that drives Raft timeouts. Adds the elapsed time, capped at {@link #maxStepMillis}. A paused
      * process (CPU starvation, slow disk, suspended VM) cannot receive messages, so a longer gap is no evidence that
      * other members have failed. With fixed timing, the full gap counts.
      */
@@ -136,16 +136,20 @@ public final class RaftCore {
         long elapsed = clockStarted ? Math.max(0, nowMillis - lastClockMillis) : 0;
         lastClockMillis = clockStarted ? lastClockMillis + elapsed : nowMillis;
         clockStarted = true;
-        now += settings.electionDoublings() == 0 ? elapsed : Math.min(elapsed, settings.heartbeatMillis());
+        now += settings.isAdaptive() ? Math.min(elapsed, maxStepMillis()) : elapsed;
     }
 
-    /**
-     * Returns the time until the next heartbeat or election is due. It is capped at one heartbeat interval, because the
-     * logical clock advances no further per step.
-     */
+    /** Returns the longest expected time between two steps: one heartbeat interval, which is longer while idle. */
+    private long maxStepMillis() {
+        return role == Role.LEADER
+                ? leaderRole.replicator.heartbeatInterval()
+                : settings.heartbeatMillis() + elections.remainingIdleMillis();
+    }
+
+    /** Returns the time after which the caller must run the next step, even without events. */
     public long millisUntilNextStep() {
         long deadline = role == Role.LEADER ? leaderRole.replicator.nextHeartbeat() : elections.deadline();
-        return Math.max(1, Math.min(deadline - now, settings.heartbeatMillis()));
+        return Math.max(1, Math.min(deadline - now, maxStepMillis()));
     }
 
     private void dispatch(RaftEvent event) {
@@ -172,6 +176,9 @@ public final class RaftCore {
             connected = new TreeSet<>(connectivity.members());
             leaderRole.replicator.syncPeers();
             leaderRole.replicator.onReconnected(reconnected);
+            if (leader != null && !connected.contains(leader)) {
+                elections.onLeaderDisconnected();
+            }
         } else if (event instanceof RaftEvent.SnapshotTaken taken) {
             onSnapshotTaken(taken);
         } else {

@@ -28,10 +28,22 @@ public sealed interface RaftMessage {
      * @param round the heartbeat round, which the response echoes to confirm leadership for reads (section 6.4)
      * @param previousIndex the index before the first entry
      * @param commit the leader's commit index
+     * @param idle whether the leader asks to send the next heartbeat only after {@link RaftSettings#idleHeartbeatMillis}
      */
     record AppendRequest(
-            long term, long round, long previousIndex, long previousTerm, long commit, List<RaftEntry> entries)
-            implements RaftMessage {}
+            long term,
+            long round,
+            long previousIndex,
+            long previousTerm,
+            long commit,
+            List<RaftEntry> entries,
+            boolean idle)
+            implements RaftMessage {
+        public AppendRequest(
+                long term, long round, long previousIndex, long previousTerm, long commit, List<RaftEntry> entries) {
+            this(term, round, previousIndex, previousTerm, commit, entries, false);
+        }
+    }
 
     /**
      * The response to an {@link AppendRequest}.
@@ -39,8 +51,14 @@ public sealed interface RaftMessage {
      * @param index on success, the last index that the request verified (previous index plus entry count), never the
      *     end of the log; on rejection, the {@code previousIndex} that did not match
      * @param hint on rejection, the last index at which the logs may match (end of section 3.5)
+     * @param idle whether the follower agrees to the idle heartbeat interval. Older members never do.
      */
-    record AppendResponse(long term, long round, boolean success, long index, long hint) implements RaftMessage {}
+    record AppendResponse(long term, long round, boolean success, long index, long hint, boolean idle)
+            implements RaftMessage {
+        public AppendResponse(long term, long round, boolean success, long index, long hint) {
+            this(term, round, success, index, hint, false);
+        }
+    }
 
     /** Carries one chunk of a snapshot (section 5.1). The size and CRC32C checksum describe the whole snapshot. */
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared

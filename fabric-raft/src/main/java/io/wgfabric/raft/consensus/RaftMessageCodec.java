@@ -14,7 +14,8 @@ import java.util.List;
 
 /**
  * Binary encoder and decoder for Raft messages. A message consists of a version (1 byte), a type (1 byte), the term (8
- * bytes) and the remaining record fields in order, big-endian. Decoding instantiates only these records.
+ * bytes) and the remaining record fields in order, big-endian. An {@code idle} flag is present only if it is set, and
+ * older members ignore it. Decoding instantiates only these records.
  */
 @SuppressWarnings("ByteBufferBackingArray") // every buffer comes directly from allocate()
 public final class RaftMessageCodec {
@@ -37,11 +38,12 @@ public final class RaftMessageCodec {
         if (message instanceof AppendRequest m) {
             return encode(m);
         } else if (message instanceof AppendResponse m) {
-            return allocate(APPEND_RESPONSE, m.term(), 25)
+            return allocate(APPEND_RESPONSE, m.term(), 25 + optionalFlag(m.idle()).length)
                     .putLong(m.round())
                     .put(flag(m.success()))
                     .putLong(m.index())
                     .putLong(m.hint())
+                    .put(optionalFlag(m.idle()))
                     .array();
         } else if (message instanceof VoteRequest m) {
             return allocate(VOTE_REQUEST, m.term(), 18)
@@ -82,8 +84,16 @@ public final class RaftMessageCodec {
         return (byte) (value ? 1 : 0);
     }
 
+    private static byte[] optionalFlag(boolean value) {
+        return value ? new byte[] {1} : new byte[0];
+    }
+
+    private static boolean readOptionalFlag(ByteBuffer in) {
+        return in.hasRemaining() && in.get() == 1;
+    }
+
     private static byte[] encode(AppendRequest m) {
-        int size = 4 * 8 + 4;
+        int size = 4 * 8 + 4 + optionalFlag(m.idle()).length;
         for (RaftEntry entry : m.entries()) {
             size += ENTRY_HEADER_BYTES + entry.data().length;
         }
@@ -98,7 +108,7 @@ public final class RaftMessageCodec {
             out.putLong(entry.origin()).putLong(entry.requestId());
             out.putInt(entry.data().length).put(entry.data());
         }
-        return out.array();
+        return out.put(optionalFlag(m.idle())).array();
     }
 
     private static byte[] encode(SnapshotRequest m) {
@@ -122,7 +132,8 @@ public final class RaftMessageCodec {
             case VOTE_REQUEST -> new VoteRequest(term, in.get() == 1, in.get() == 1, in.getLong(), in.getLong());
             case VOTE_RESPONSE -> new VoteResponse(term, in.get() == 1, in.get() == 1);
             case APPEND_REQUEST -> decodeAppendRequest(term, in);
-            case APPEND_RESPONSE -> new AppendResponse(term, in.getLong(), in.get() == 1, in.getLong(), in.getLong());
+            case APPEND_RESPONSE ->
+                new AppendResponse(term, in.getLong(), in.get() == 1, in.getLong(), in.getLong(), readOptionalFlag(in));
             case SNAPSHOT_REQUEST -> decodeSnapshotRequest(term, in);
             case SNAPSHOT_RESPONSE -> new SnapshotResponse(term, in.getLong(), in.getLong(), in.getLong());
             case TIMEOUT_NOW -> new TimeoutNow(term);
@@ -143,7 +154,7 @@ public final class RaftMessageCodec {
             RaftEntry.Kind kind = RaftEntry.Kind.of(in.get());
             entries.add(new RaftEntry(previousIndex + i, entryTerm, kind, in.getLong(), in.getLong(), readBytes(in)));
         }
-        return new AppendRequest(term, round, previousIndex, previousTerm, commit, entries);
+        return new AppendRequest(term, round, previousIndex, previousTerm, commit, entries, readOptionalFlag(in));
     }
 
     private static SnapshotRequest decodeSnapshotRequest(long term, ByteBuffer in) {

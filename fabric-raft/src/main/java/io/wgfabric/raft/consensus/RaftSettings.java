@@ -45,12 +45,14 @@ public record RaftSettings(
         return new RaftSettings(300, 3, 60, 4096, 512 << 10, 32, 64 << 20, 1 << 30);
     }
 
-    /**
-     * Returns the heartbeat interval that the leader uses while it has nothing to replicate. An idle leader is rarely
-     * late, and followers that see it late raise their timeout.
-     */
+    /** Returns whether timeouts adapt to the network and an idle leader slows its heartbeats. */
+    boolean isAdaptive() {
+        return electionDoublings > 0;
+    }
+
+    /** Returns the heartbeat interval of an idle leader. Its followers add this time to their election timeout. */
     long idleHeartbeatMillis() {
-        return electionDoublings == 0 ? heartbeatMillis : electionMillis / 2;
+        return 3 * electionMillis;
     }
 
     /** Returns a copy with a fixed election timeout and heartbeat interval, in milliseconds. */

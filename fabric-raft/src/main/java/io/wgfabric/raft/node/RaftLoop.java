@@ -100,6 +100,8 @@ final class RaftLoop implements Runnable, RaftIoExecutor.Callbacks {
 
     void stop() {
         stopped = true;
+        // Wakes the thread, which then exits without processing the event.
+        mailbox.offer(new RaftEvent.LogPersisted(0));
     }
 
     @Override

@@ -39,27 +39,6 @@ class ElectionTimingTest {
     }
 
     @Test
-    void idleLeaderSendsFewerHeartbeatsWithoutSlowingFailover() {
-        InMemoryRaftCluster cluster = new InMemoryRaftCluster(3, SETTINGS, 1, 1);
-        cluster.run(2_000);
-        cluster.setWritesEnabled(false);
-        cluster.getAndResetElections();
-        long activeMessages = cluster.countMessagesDuring(2_400);
-        cluster.run(1_000);
-        long idleMessages = cluster.countMessagesDuring(2_400);
-
-        // Each heartbeat consists of two requests and two responses.
-        assertTrue(activeMessages >= 4 * 2_400 / 75, "too few messages just after a command: " + activeMessages);
-        assertTrue(idleMessages <= 4 * 2_400 / 150, "too many messages while idle: " + idleMessages);
-        cluster.run(60_000);
-        assertEquals(0, cluster.getAndResetElections());
-
-        cluster.kill(cluster.leader());
-        cluster.run(2 * SETTINGS.electionMillis() + 50);
-        assertEquals(1, cluster.getAndResetElections());
-    }
-
-    @Test
     void failoverTimeScalesWithLatency() {
         long worst = worstOutage(3, 75);
         assertTrue(worst <= 1_500, "outage at 150 ms round-trip time: " + worst + " ms");

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * commits stall.
  */
 final class InMemoryRaftCluster {
-    private static final long TICK_MILLIS = 15;
+
     private static final long STEP_MILLIS = 5;
     private static final long WRITE_INTERVAL_MILLIS = 20;
     private static final int CHUNK_BYTES = 1_000;
@@ -38,7 +38,7 @@ final class InMemoryRaftCluster {
         final PriorityQueue<InFlightMessage> inbox = new PriorityQueue<>(
                 Comparator.comparingLong(InFlightMessage::deliverAt).thenComparing(InFlightMessage::sequence));
         final List<RaftEvent> pendingEvents = new ArrayList<>();
-        long lastTickAt;
+        long nextStepAt;
         long pausedUntil;
 
         SimulatedNode(RaftCore core) {
@@ -101,6 +101,11 @@ final class InMemoryRaftCluster {
             node(other).pendingEvents.add(new RaftEvent.ConnectivityChanged(others));
         }
         node(id).pendingEvents.add(new RaftEvent.ConnectivityChanged(Set.of(id)));
+    }
+
+    /** Restarts a member with other settings and the initial log. Call it before the first election. */
+    void setSettings(String id, RaftSettings own) {
+        nodes.put(id, new SimulatedNode(new RaftCore(id, own, random::nextLong, initialState(List.copyOf(members())))));
     }
 
     /** Restores all links and notifies all members. */
@@ -182,9 +187,9 @@ final class InMemoryRaftCluster {
         if (node.core.role() == RaftCore.Role.LEADER && writesEnabled && now % WRITE_INTERVAL_MILLIS == 0) {
             events.add(new RaftEvent.Proposal(node.core.term(), id, 1, now, new byte[] {1}));
         }
-        if (!events.isEmpty() || now - node.lastTickAt >= TICK_MILLIS) {
-            node.lastTickAt = now;
+        if (!events.isEmpty() || now >= node.nextStepAt) {
             step(id, node.core, events);
+            node.nextStepAt = now + node.core.millisUntilNextStep();
         }
     }
 

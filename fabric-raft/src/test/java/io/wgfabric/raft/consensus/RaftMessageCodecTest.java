@@ -34,6 +34,22 @@ class RaftMessageCodecTest {
     }
 
     @Test
+    void idleFlagOnlyExtendsTheOlderFormat() {
+        assertExtends(
+                new RaftMessage.AppendRequest(1, 2, 3, 4, 5, List.of(), true),
+                new RaftMessage.AppendRequest(1, 2, 3, 4, 5, List.of()));
+        assertExtends(
+                new RaftMessage.AppendResponse(1, 2, true, 3, 0, true),
+                new RaftMessage.AppendResponse(1, 2, true, 3, 0));
+    }
+
+    private static void assertExtends(RaftMessage idle, RaftMessage regular) {
+        byte[] bytes = RaftMessageCodec.encode(idle);
+        assertEquals(idle, RaftMessageCodec.decode(ByteBuffer.wrap(bytes)));
+        assertEquals(regular, RaftMessageCodec.decode(ByteBuffer.wrap(bytes, 0, bytes.length - 1)));
+    }
+
+    @Test
     void rejectsTruncatedInputAndUnknownVersion() {
         for (RaftMessage message : EXAMPLES) {
             byte[] bytes = RaftMessageCodec.encode(message);

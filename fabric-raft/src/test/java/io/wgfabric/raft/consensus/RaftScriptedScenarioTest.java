@@ -92,7 +92,7 @@ final class RaftScriptedScenarioTest {
                 String text =
                         send.message().toString().replaceAll("RaftEntry\\[index=(\\d+), term=(\\d+).*?@\\w+]", "$1/$2");
                 print(envelope.from() + " -> " + send.to() + " "
-                        + text.replaceAll(", (round=0|hint=0|(pre|transfer)=false)", ""));
+                        + text.replaceAll(", (round=0|hint=0|(pre|transfer|idle)=false)", ""));
                 step(send.to(), new RaftEvent.MessageReceived(envelope.from(), send.message()));
             }
         }
