@@ -77,7 +77,8 @@ final class ClusterCostScenarios {
                 .withEngine(FabricCluster.Engine.valueOf(engine))
                 .start()) {
             cluster.managers().forEach(manager -> manager.setCpuWeight(MANAGER_WEIGHT));
-            List<FabricNode> peers = cluster.addPeers(BenchmarkRun.intOption("large", 100));
+            List<FabricNode> peers =
+                    cluster.addPeers(BenchmarkRun.intOption("large", 100), cluster.peerToken(), List.of());
             results.accept(ConnectivityMetric.LARGE_JOIN, seconds(Durations.since(startNanos)));
 
             Map<FabricNode, Usage> usage = measureIdle(cluster);

@@ -435,11 +435,16 @@ public final class FabricCluster implements AutoCloseable {
     }
 
     public List<FabricNode> addPeers(int count, JoinToken token) {
+        return addPeers(count, token, List.of(manager()));
+    }
+
+    /** Adds peers concurrently; see {@link #addPeer(JoinToken, List)}. Without ping targets, they stay idle. */
+    public List<FabricNode> addPeers(int count, JoinToken token, List<FabricNode> pingTargets) {
         // Each startup saturates one CPU, so more parallelism would only inflate join times. Docker startups also spend
         // much time waiting.
         int parallelism = Runtime.getRuntime().availableProcessors() * (config.engine == Engine.DOCKER ? 2 : 1);
         List<Integer> indexes = IntStream.range(0, count).boxed().toList();
-        return List.copyOf(ParallelTaskRunner.map(indexes, parallelism, number -> addPeer(token))
+        return List.copyOf(ParallelTaskRunner.map(indexes, parallelism, number -> addPeer(token, pingTargets))
                 .values());
     }
 

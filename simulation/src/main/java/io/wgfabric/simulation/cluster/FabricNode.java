@@ -140,7 +140,8 @@ public final class FabricNode {
         boolean needsTunnel = !isEmbedded() && config.hasTunnels();
         BooleanSupplier ready = () -> readyPattern.matcher(machine.output()).find()
                 && (!needsTunnel || !overlayAddresses().isEmpty());
-        boolean inTime = Await.poll(Await.DEFAULT_TIMEOUT, () -> !isRunning() || ready.getAsBoolean());
+        boolean inTime = Await.poll(
+                Await.DEFAULT_TIMEOUT, machine.minPollInterval(), () -> !isRunning() || ready.getAsBoolean());
         OptionalInt status = machine.exitStatus();
         if (!inTime || status.isPresent()) {
             String reason = status.isPresent() ? "exited with status " + status.getAsInt() : "timed out during startup";

@@ -20,6 +20,7 @@ import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestHost;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -177,6 +178,12 @@ final class ContainerTestHost extends TestHost {
     @Override
     public String output() {
         return container.getLogs().substring(outputOffset);
+    }
+
+    /** Each poll costs the Docker daemon and its client several milliseconds of CPU time. */
+    @Override
+    public Duration minPollInterval() {
+        return Duration.ofMillis(250);
     }
 
     @Override

@@ -19,13 +19,19 @@ public final class Await {
 
     /** Polls the condition and returns whether it became true before the timeout. */
     public static boolean poll(Duration timeout, BooleanSupplier condition) {
+        return poll(timeout, Duration.ZERO, condition);
+    }
+
+    /** Like {@link #poll(Duration, BooleanSupplier)}, for a condition that is costly to evaluate. */
+    public static boolean poll(Duration timeout, Duration minInterval, BooleanSupplier condition) {
+        long minNanos = Math.max(MIN_POLL_NANOS, minInterval.toNanos());
         long start = System.nanoTime();
         while (!condition.getAsBoolean()) {
             long elapsed = System.nanoTime() - start;
             if (elapsed > timeout.toNanos() || Thread.currentThread().isInterrupted()) {
                 return false;
             }
-            LockSupport.parkNanos(Math.max(MIN_POLL_NANOS, Math.min(elapsed / 20, MAX_POLL_NANOS)));
+            LockSupport.parkNanos(Math.max(minNanos, Math.min(elapsed / 20, MAX_POLL_NANOS)));
         }
         return true;
     }

@@ -57,6 +57,11 @@ public abstract class TestHost {
     /** Returns the output of the process under test since it was last started. */
     public abstract String output();
 
+    /** Returns the least time to leave between two polls of {@link #output} or {@link #exitStatus}. */
+    public Duration minPollInterval() {
+        return Duration.ZERO;
+    }
+
     /** Returns the contents of a file, or an empty string if it does not exist. */
     public abstract String readFile(String file);
 
