@@ -114,8 +114,8 @@ final class IdleHeapShrinker {
             String minFree = jvm.getVMOption(MIN_FREE).getValue();
             String maxFree = jvm.getVMOption(MAX_FREE).getValue();
             // The JVM rejects a minimum above the maximum, hence the order.
-            jvm.setVMOption(MIN_FREE, "20");
-            jvm.setVMOption(MAX_FREE, "20");
+            jvm.setVMOption(MIN_FREE, "10");
+            jvm.setVMOption(MAX_FREE, "10");
             ManagementFactory.getMemoryMXBean().gc();
             jvm.setVMOption(MAX_FREE, maxFree);
             jvm.setVMOption(MIN_FREE, minFree);
