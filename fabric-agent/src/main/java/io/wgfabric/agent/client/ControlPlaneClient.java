@@ -184,7 +184,7 @@ public final class ControlPlaneClient {
             Class<T> responseType,
             Duration timeout) {
         String requestId = UUID.randomUUID().toString();
-        return execute(clients.get(false), manager, method, path, body, responseType, requestId, timeout);
+        return execute(clients.get(manager, false), manager, method, path, body, responseType, requestId, timeout);
     }
 
     private <T> T call(
@@ -204,7 +204,7 @@ public final class ControlPlaneClient {
             boolean connectTimedOut = false;
             ControlPlaneException unreachable = null;
             for (String manager : managers.inOrder()) {
-                ManagerHttpClient client = clients.get(longTimeout);
+                ManagerHttpClient client = clients.get(manager, longTimeout);
                 try {
                     T result = execute(client, manager, method, path, body, responseType, requestId, timeout);
                     managers.prefer(manager);
@@ -280,7 +280,7 @@ public final class ControlPlaneClient {
             ControlPlaneException lastFailure = null;
             boolean connectTimedOut = false;
             for (String manager : managers.inOrder()) {
-                ManagerHttpClient client = clients.get(longTimeout);
+                ManagerHttpClient client = clients.get(manager, longTimeout);
                 try {
                     String requestId = UUID.randomUUID().toString();
                     HttpRequest request = request(manager, path, requestId)
@@ -337,33 +337,38 @@ public final class ControlPlaneClient {
     }
 
     private RawResponse send(ManagerHttpClient client, String manager, HttpRequest request) {
+        HttpResponse<InputStream> response = sendForHeaders(client, manager, request);
+        response.headers().firstValue(MANAGERS_HEADER).ifPresent(header -> advertisedManagers = header);
+        return new RawResponse(response.statusCode(), readBody(manager, response, MAX_RESPONSE_BYTES));
+    }
+
+    private HttpResponse<InputStream> sendForStream(ManagerHttpClient client, String manager, HttpRequest request) {
+        HttpResponse<InputStream> response = sendForHeaders(client, manager, request);
+        if (response.statusCode() >= 400) {
+            throw ControlPlaneException.fromResponse(
+                    manager, response.statusCode(), readBody(manager, response, 1 << 16));
+        }
+        return response;
+    }
+
+    private HttpResponse<InputStream> sendForHeaders(ManagerHttpClient client, String manager, HttpRequest request) {
         try {
             HttpResponse<InputStream> response = client.send(request, BodyHandlers.ofInputStream());
-            response.headers().firstValue(MANAGERS_HEADER).ifPresent(header -> advertisedManagers = header);
-            try (InputStream body = response.body()) {
-                return new RawResponse(response.statusCode(), body.readNBytes(MAX_RESPONSE_BYTES));
-            }
+            clients.recordAttempt(manager, client, true);
+            return response;
         } catch (IOException e) {
+            clients.recordAttempt(manager, client, false);
             throw ControlPlaneException.unreachable(manager, e);
         } catch (InterruptedException e) {
             throw interrupted(e);
         }
     }
 
-    private static HttpResponse<InputStream> sendForStream(
-            ManagerHttpClient client, String manager, HttpRequest request) {
-        try {
-            HttpResponse<InputStream> response = client.send(request, BodyHandlers.ofInputStream());
-            if (response.statusCode() >= 400) {
-                try (InputStream body = response.body()) {
-                    throw ControlPlaneException.fromResponse(manager, response.statusCode(), body.readNBytes(1 << 16));
-                }
-            }
-            return response;
+    private static byte[] readBody(String manager, HttpResponse<InputStream> response, int maxBytes) {
+        try (InputStream body = response.body()) {
+            return body.readNBytes(maxBytes);
         } catch (IOException e) {
             throw ControlPlaneException.unreachable(manager, e);
-        } catch (InterruptedException e) {
-            throw interrupted(e);
         }
     }
 
@@ -392,7 +397,7 @@ public final class ControlPlaneClient {
             String secondary = addresses.get(1 + Math.floorMod(index + secondaryFailures.get(), addresses.size() - 1));
             HttpRequest request =
                     request(secondary, "POST", path, body, UUID.randomUUID().toString(), timeout);
-            var unused = clients.get(false)
+            var unused = clients.get(secondary, false)
                     .sendAsync(request, BodyHandlers.discarding())
                     .whenComplete((response, failure) -> secondaryFailures.addAndGet(failure == null ? 0 : 1));
         }
@@ -428,7 +433,7 @@ public final class ControlPlaneClient {
                 .header("Content-Type", "application/octet-stream")
                 .method(method, body)
                 .build();
-        return clients.get(true).sendAsync(request, handler);
+        return clients.get(manager, true).sendAsync(request, handler);
     }
 
     /** Moves the manager that last streamed netmaps to the end of the failover order. */

@@ -2,8 +2,10 @@ package io.wgfabric.agent.client;
 
 import java.net.http.HttpConnectTimeoutException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -23,6 +25,10 @@ public final class HttpClientPool {
     private static final Duration LONG_CONNECT_TIMEOUT = Duration.ofSeconds(8);
 
     private final ProxySettings proxies;
+
+    /** The managers whose last response came through the client with the long timeout. */
+    private final Set<String> slowlyConnected = new HashSet<>();
+
     private Supplier<SSLContext> tlsSupplier;
     private @Nullable SSLContext tls;
     private @Nullable ManagerHttpClient shortTimeoutClient;
@@ -49,6 +55,7 @@ public final class HttpClientPool {
         tls = null;
         shortTimeoutClient = null;
         longTimeoutClient = null;
+        slowlyConnected.clear();
     }
 
     private ManagerHttpClient newClient(Duration connectTimeout) {
@@ -56,7 +63,20 @@ public final class HttpClientPool {
         return new ManagerHttpClient(tls, connectTimeout, proxies, manager -> overlayAddresses.contains(manager));
     }
 
-    synchronized ManagerHttpClient get(boolean longTimeout) {
+    /** Returns the client for a manager. A connection that needed the long timeout is reused while it works. */
+    synchronized ManagerHttpClient get(String manager, boolean longTimeout) {
+        return get(longTimeout || slowlyConnected.contains(manager));
+    }
+
+    synchronized void recordAttempt(String manager, ManagerHttpClient client, boolean responded) {
+        if (responded && client == longTimeoutClient) {
+            slowlyConnected.add(manager);
+        } else {
+            slowlyConnected.remove(manager);
+        }
+    }
+
+    private ManagerHttpClient get(boolean longTimeout) {
         if (!longTimeout) {
             shortTimeoutClient = shortTimeoutClient == null ? newClient(CONNECT_TIMEOUT) : shortTimeoutClient;
             return shortTimeoutClient;
@@ -67,6 +87,7 @@ public final class HttpClientPool {
 
     /** Discards all pooled connections. Otherwise the JDK would keep using a dead one for 15 minutes. */
     synchronized void discardAll() {
+        slowlyConnected.clear();
         Stream.of(shortTimeoutClient, longTimeoutClient)
                 .filter(Objects::nonNull)
                 .forEach(ManagerHttpClient::discardConnections);

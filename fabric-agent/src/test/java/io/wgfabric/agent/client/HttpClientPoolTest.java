@@ -1,0 +1,39 @@
+package io.wgfabric.agent.client;
+
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+import java.security.NoSuchAlgorithmException;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Test;
+
+class HttpClientPoolTest {
+    private static final String MANAGER = "m1:7443";
+
+    private final HttpClientPool pool;
+
+    HttpClientPoolTest() throws NoSuchAlgorithmException {
+        SSLContext tls = SSLContext.getDefault();
+        pool = new HttpClientPool(() -> tls, ProxySettings.fromEnvironment());
+    }
+
+    @Test
+    void reusesASlowlyOpenedConnectionUntilItFails() {
+        ManagerHttpClient patient = pool.get(MANAGER, true);
+        pool.recordAttempt(MANAGER, patient, true);
+        assertSame(patient, pool.get(MANAGER, false));
+        assertNotSame(patient, pool.get("m2:7443", false));
+
+        pool.recordAttempt(MANAGER, patient, false);
+        assertNotSame(patient, pool.get(MANAGER, false));
+    }
+
+    @Test
+    void reconnectsWithTheShortTimeout() {
+        ManagerHttpClient patient = pool.get(MANAGER, true);
+        pool.recordAttempt(MANAGER, patient, true);
+        pool.discardAll();
+
+        assertNotSame(patient, pool.get(MANAGER, false));
+    }
+}
