@@ -316,7 +316,9 @@ final class StatusReporter {
         warnedUnreachable = false;
         HeartbeatResponse response = handleResponse(client.managers().get(0), body);
         if (response != null && Boolean.TRUE.equals(response.rest()) && idleStatus != null) {
-            suppressor.enterIdle(stream, idleStatus, Boolean.TRUE.equals(response.quiet()));
+            boolean quiet = Boolean.TRUE.equals(response.quiet())
+                    && status.stats().reports().isEmpty();
+            suppressor.enterIdle(stream, idleStatus, quiet);
         }
     }
 

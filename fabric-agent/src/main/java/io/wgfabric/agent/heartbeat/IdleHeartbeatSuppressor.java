@@ -16,8 +16,8 @@ public final class IdleHeartbeatSuppressor {
     /** Every Nth heartbeat is also sent to a second manager. The first might misreport this node's state. */
     private static final int COPY_PERIOD = 3;
 
-    private static final long IDLE_COPY_PERIOD =
-            NodePresenceTracker.IDLE_COPY_INTERVAL.dividedBy(NodePresenceTracker.HEARTBEAT_INTERVAL);
+    /** Every Nth heartbeat is sent by a node with traffic to report, and to an older manager, which needs that many. */
+    private static final int SHORT_IDLE_PERIOD = 5;
 
     /** The number of heartbeats so far, including skipped ones. */
     private int count;
@@ -65,7 +65,7 @@ public final class IdleHeartbeatSuppressor {
 
     /** Returns whether a second manager should get this heartbeat too, and if so, assumes that it does. */
     public boolean tryCopy() {
-        if (count + 1 - lastCopy < (isIdle() && lastCopy > 0 ? IDLE_COPY_PERIOD : COPY_PERIOD)) {
+        if (count + 1 - lastCopy < (isIdle() && lastCopy > 0 ? IDLE_PERIOD : COPY_PERIOD)) {
             return false;
         }
         lastCopy = count + 1;
@@ -87,10 +87,10 @@ public final class IdleHeartbeatSuppressor {
     /**
      * Starts skipping heartbeats. This lasts until the netmap stream closes or this node's status changes.
      *
-     * @param quiet false for an older manager, which expects heartbeats twice as often
+     * @param quiet whether the manager allows the full interval and this node has no active tunnel
      */
     public void enterIdle(long openStream, Heartbeat status, boolean quiet) {
-        idlePeriod = quiet ? IDLE_PERIOD : IDLE_PERIOD / 2;
+        idlePeriod = quiet ? IDLE_PERIOD : SHORT_IDLE_PERIOD;
         stream = openStream;
         lastStatus = openStream == 0 ? null : status;
     }

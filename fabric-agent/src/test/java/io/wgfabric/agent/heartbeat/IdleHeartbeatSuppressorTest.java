@@ -38,12 +38,12 @@ class IdleHeartbeatSuppressorTest {
     }
 
     @Test
-    void idleNodeSendsEveryTenthHeartbeatAndCopiesEverySecondOfThose() {
-        assertEquals(List.of(1, 2, -3, 13, -23, 33, -43), sent(45, true, true));
+    void idleNodeSendsEveryTwentiethHeartbeatToTwoManagers() {
+        assertEquals(List.of(1, 2, -3, -23, -43), sent(45, true, true));
     }
 
     @Test
-    void idleNodeSendsEveryFifthHeartbeatToAnOlderManager() {
+    void sendsEveryFifthHeartbeatUnlessQuiet() {
         assertEquals(List.of(1, 2, -3, 8, 13, 18, -23), sent(25, true, false));
     }
 

@@ -29,11 +29,11 @@ public final class NodePresenceTracker {
     /** How often a node signals that it is alive. It sends a heartbeat or an acknowledgment on its netmap stream. */
     public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(5);
 
-    /** The heartbeat interval of an idle node, whose manager probes its netmap stream instead. */
-    public static final Duration IDLE_HEARTBEAT_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(10);
-
-    /** How often an idle node sends a copy of its heartbeat to a second manager. */
-    public static final Duration IDLE_COPY_INTERVAL = IDLE_HEARTBEAT_INTERVAL.multipliedBy(2);
+    /**
+     * The heartbeat interval of an idle node, whose manager probes its netmap stream instead. A second manager gets a
+     * copy at the same interval.
+     */
+    public static final Duration IDLE_HEARTBEAT_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(20);
 
     /**
      * The heartbeat interval of a node that needs fast failover. This applies to a router or gateway with a standby.

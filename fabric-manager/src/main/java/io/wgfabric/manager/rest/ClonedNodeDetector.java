@@ -22,7 +22,7 @@ final class ClonedNodeDetector {
 
     /** Long enough to span two of the copies that an idle agent sends to its second manager. */
     private static final long WINDOW_NANOS =
-            NodePresenceTracker.IDLE_COPY_INTERVAL.plusSeconds(20).toNanos();
+            NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.plusSeconds(20).toNanos();
 
     private final Map<NodeId, RecentAgentProcesses> histories = new ConcurrentHashMap<>();
     private final LongSupplier ticker;

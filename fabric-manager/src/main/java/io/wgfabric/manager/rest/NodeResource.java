@@ -168,7 +168,7 @@ final class NodeResource {
             idleGranted = broadcaster.onHeartbeat(
                     node, idleRequested && !RouteFailoverPlanner.mayNeedMonitoring(member.node()), quiet);
             // A TLS handshake for each heartbeat of an idle node would cost more than all the rest.
-            exchange.request().connection().keepOpenFor(NodePresenceTracker.IDLE_COPY_INTERVAL);
+            exchange.request().connection().keepOpenFor(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL);
         }
         exchange.sendJson(
                 200,

@@ -24,7 +24,8 @@ import tools.jackson.databind.JsonNode;
 @Tag("presence")
 final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
 
-    private static final int PEERS = 4;
+    private static final int PEERS = 18;
+    private static final Duration WINDOW = Duration.ofSeconds(50);
 
     private final List<FabricNode> peers = IntStream.rangeClosed(1, PEERS)
             .mapToObj(number -> addPeer("p" + number))
@@ -72,11 +73,9 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
         int nodeCount = cluster.nodes().size();
         double[] heartbeatsPerNode = {0};
         // A node that is not idle sends ten heartbeats in this interval, plus three to a second manager.
-        Await.until("the heartbeat rate to drop to one per interval, plus copies", () -> {
+        Await.until("the heartbeat rate to drop", () -> {
             double before = heartbeatCount();
-            assertFalse(
-                    Await.poll(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> !allOnline()),
-                    "all nodes must stay online");
+            assertFalse(Await.poll(WINDOW, () -> !allOnline()), "all nodes must stay online");
             heartbeatsPerNode[0] = (heartbeatCount() - before) / nodeCount;
             return heartbeatsPerNode[0] <= 2.5;
         });

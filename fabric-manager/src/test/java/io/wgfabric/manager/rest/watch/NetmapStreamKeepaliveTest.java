@@ -63,6 +63,6 @@ class NetmapStreamKeepaliveTest {
     void stopsProbingWhenHeartbeatsStop() {
         assertFalse(prober.onHeartbeat(true, true, now));
         advanceSeconds(Duration.ofMinutes(5).toSeconds());
-        assertEquals(50, aliveAtSeconds.get(aliveAtSeconds.size() - 1));
+        assertEquals(100, aliveAtSeconds.get(aliveAtSeconds.size() - 1));
     }
 }
