@@ -121,7 +121,7 @@ final class ClusterCostScenarios {
         });
     }
 
-    /** Returns the seconds from submitting a policy until the last peer has installed it. */
+    /** Returns the seconds from starting {@code fabric policy set} until the last peer has installed the policy. */
     private static double measurePolicy(FabricCluster cluster) {
         Map<FabricNode, String> timeFiles = new LinkedHashMap<>();
         for (FabricNode peer : cluster.peers()) {
@@ -129,14 +129,16 @@ final class ClusterCostScenarios {
             peer.machine().sh(POLICY_MONITOR, file, POLICY_PORT);
             timeFiles.put(peer, file);
         }
-        var rule = Map.of(
-                "from", List.of("role:peer"), "to", List.of("*"), "ports", List.of("icmp", "tcp/" + POLICY_PORT));
+        String policy = "rules: [{from: ['role:peer'], to: ['*'], ports: [icmp, tcp/" + POLICY_PORT + "]}]";
+        FabricNode manager = cluster.manager();
+        String policyFile = manager.machine().newTempPath() + ".yaml";
+        manager.machine().sh("echo \"$2\" >$1", policyFile, policy);
         // Nothing shows when nft has subscribed to events.
         Await.sleep(Duration.ofSeconds(2));
 
         double start = Double.parseDouble(
                 TestFileUtils.read(Path.of("/proc/uptime"), 0).split(" ", -1)[0]);
-        cluster.restClient().sendWithRetry("PUT", "/v1/policy", Map.of("rules", List.of(rule)));
+        manager.runCli("policy", "set", policyFile);
         double last = start;
         for (Map.Entry<FabricNode, String> entry : timeFiles.entrySet()) {
             String script = "for i in $2; do [ -s $1 ] && break; sleep 1; done; cat $1";
