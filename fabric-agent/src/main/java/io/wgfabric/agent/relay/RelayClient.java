@@ -26,10 +26,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RelayClient {
     /** The interval between packets to each relay. It is below the 30 s UDP timeout of the strictest NATs. */
-    public static final long REFRESH_INTERVAL_MILLIS = 25_000;
+    public static final long REFRESH_INTERVAL_MILLIS = 27_000;
 
-    /** A session over UDP is refreshed in every third interval at least. */
-    private static final int MAX_INTERVALS_PER_REFRESH = 3;
+    /**
+     * A session over UDP is refreshed in every second interval at least. Linux evicts a neighbor entry that is unused for
+     * 60 s, so rarer responses would each need an ARP broadcast on a large LAN.
+     */
+    private static final int MAX_INTERVALS_PER_REFRESH = 2;
 
     /** The longest time between two refreshes of a session. */
     public static final long MAX_SESSION_AGE_MILLIS = MAX_INTERVALS_PER_REFRESH * REFRESH_INTERVAL_MILLIS;

@@ -45,7 +45,7 @@ public final class Relay implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(Relay.class.getName());
 
     /** How long a session outlives its last refresh. Allows for a late one. */
-    private static final long SESSION_TIMEOUT_MILLIS = 2 * RelayClient.MAX_SESSION_AGE_MILLIS;
+    private static final long SESSION_TIMEOUT_MILLIS = 3 * RelayClient.MAX_SESSION_AGE_MILLIS;
 
     private final Supplier<FabricStateView> state;
     private final RelayAuthenticator authenticator;
