@@ -122,10 +122,7 @@ final class ChangedPeerTracker {
             Netmap empty = current.header();
             return new PeerSubset(empty, empty, List.of(), false, true);
         }
-        // On a plain peer, only the packet filter depends on the policy.
-        boolean policyChanged = !Objects.equals(before.rules(), current.rules());
-        if (!before.headerWithoutRules().equals(current.headerWithoutRules())
-                || (policyChanged && !self.isPlainPeer())) {
+        if (!before.headerWithoutRules().equals(current.headerWithoutRules())) {
             return null;
         }
         List<Member> removed = new ArrayList<>();
@@ -139,6 +136,11 @@ final class ChangedPeerTracker {
         boolean onlyKeysChanged = removed.size() == changed.size()
                 && IntStream.range(0, changed.size())
                         .allMatch(i -> changed.get(i).equalsIgnoringKeys(removed.get(i)));
+        boolean policyChanged = !Objects.equals(before.rules(), current.rules());
+        // On a plain peer, only the packet filter depends on the policy and on the nodes that it selects.
+        if (!self.isPlainPeer() && (policyChanged || (current.rules() != null && !onlyKeysChanged))) {
+            return null;
+        }
         return new PeerSubset(
                 evaluated,
                 evaluated.filterMembers(member -> !affectsOthers(member, self)),

@@ -27,6 +27,9 @@ public final class DropStatistics {
     private final Map<DropReason, Long> totals = new EnumMap<>(DropReason.class);
     private final Map<DropReason, Long> lastRead = new EnumMap<>(DropReason.class);
 
+    /** Whether {@link #totals} has been called. Otherwise new rules need not wait for the old counters to be read. */
+    private boolean isObserved;
+
     /** A TCP or UDP connection that the access policy has denied. */
     public record DeniedConnection(Address from, Address to, PortRange port) {}
 
@@ -51,8 +54,9 @@ public final class DropStatistics {
         }
     }
 
-    /** Returns the number of packets dropped since the agent started. Empty if the filter was never installed. */
+    /** Returns the number of packets dropped since the first call or earlier. Empty without a filter. */
     public synchronized Map<DropReason, Long> totals() {
+        isObserved = true;
         Map<String, Long> counters = COUNTER.matcher(firewall.list("counters table inet " + table))
                 .results()
                 .collect(Collectors.toMap(match -> match.group(1), match -> Long.parseLong(match.group(2))));
@@ -70,7 +74,9 @@ public final class DropStatistics {
 
     /** Runs an action that replaces the table and returns its error, without losing the counts so far. */
     synchronized String preserveAcross(Supplier<String> replacement) {
-        var unused = totals();
+        if (isObserved) {
+            var unused = totals();
+        }
         String error = replacement.get();
         if (error.isEmpty()) {
             lastRead.clear();

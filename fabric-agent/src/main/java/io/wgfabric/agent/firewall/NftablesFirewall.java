@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Maintains the agent's own nftables tables on this host. Other programs flush the ruleset when they load theirs, so
- * the tables are verified after every ruleset change. Each table is replaced atomically. Not thread-safe, except
+ * the tables are verified after each of their changes. Each table is replaced atomically. Not thread-safe, except
  * {@link #onChange} and {@link #list}.
  */
 public final class NftablesFirewall {
@@ -29,6 +29,7 @@ public final class NftablesFirewall {
 
     private final ProcessRunner runner;
     private final AtomicLong changeCount = new AtomicLong();
+    private final NftablesChangeFilter changeFilter = new NftablesChangeFilter();
     private final SystemEventMonitor monitor;
     private final NftablesFlushProtection flushGuard;
     private final Map<String, TableState> tables = new HashMap<>();
@@ -46,8 +47,10 @@ public final class NftablesFirewall {
         this.runner = runner;
         flushGuard = new NftablesFlushProtection(runner);
         monitor = new SystemEventMonitor(runner, "nft monitor", line -> {
-            changeCount.incrementAndGet();
-            listener.run();
+            if (changeFilter.isExternalChange(line)) {
+                changeCount.incrementAndGet();
+                listener.run();
+            }
         });
     }
 
@@ -55,7 +58,7 @@ public final class NftablesFirewall {
         return ProcessRunner.locate(NFT) != null;
     }
 
-    /** Sets the listener to call, on any thread, when this host's nftables ruleset changes. */
+    /** Sets the listener to call, on any thread, when another program changes this host's nftables ruleset. */
     public void onChange(Runnable newListener) {
         listener = newListener;
     }
@@ -109,6 +112,7 @@ public final class NftablesFirewall {
                 LOGGER.log(Level.WARNING, "Another program removed the agent's nftables rules; restoring them");
             }
         }
+        changeFilter.expect(table, marker);
         String error = present ? "" : load(table, rules + "  chain revision { return comment \"" + marker + "\"; }\n");
         tables.put(table, new TableState(rules, error, currentCount, now));
         return error;

@@ -41,6 +41,11 @@ final class NftablesFlushProtection {
         this.runner = runner;
     }
 
+    /** Returns the name of the table that the given one is a copy of, or its own name if it is not a copy. */
+    static String originalOf(String table) {
+        return table.endsWith(COPY_SUFFIX) ? table.substring(0, table.length() - COPY_SUFFIX.length()) : table;
+    }
+
     void protect(String table, String rules) {
         if (nft != null && !nft.isAlive()) {
             stop();

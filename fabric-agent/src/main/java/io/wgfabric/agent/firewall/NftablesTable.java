@@ -1,6 +1,8 @@
 package io.wgfabric.agent.firewall;
 
 import io.wgfabric.api.net.Prefix;
+import java.math.BigInteger;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -135,9 +137,32 @@ final class NftablesTable {
             name = "addresses" + addressSets.size();
             addressSets.put(elements, name);
             declare("set %s { type %s_addr; flags interval; elements = %s; }"
-                    .formatted(name, family(v4), set(elements)));
+                    .formatted(name, family(v4), set(mergeConsecutive(elements))));
         }
         return Optional.of("@" + name);
+    }
+
+    /** Renders each run of consecutive addresses as one range. Pools are allocated in order, so most sets shrink. */
+    static List<String> mergeConsecutive(List<Prefix> prefixes) {
+        List<String> elements = new ArrayList<>();
+        int start = 0;
+        for (int i = 0; i < prefixes.size(); i++) {
+            Prefix last = prefixes.get(i);
+            if (i + 1 == prefixes.size() || !areConsecutiveAddresses(last, prefixes.get(i + 1))) {
+                elements.add(start == i ? last.toString() : prefixes.get(start).address() + "-" + last.address());
+                start = i + 1;
+            }
+        }
+        return elements;
+    }
+
+    private static boolean areConsecutiveAddresses(Prefix first, Prefix second) {
+        Prefix all = Prefix.of(first.address(), 0);
+        return first.size().equals(BigInteger.ONE)
+                && second.length() == first.length()
+                && all.indexOf(second.address())
+                        .subtract(all.indexOf(first.address()))
+                        .equals(BigInteger.ONE);
     }
 
     String render() {

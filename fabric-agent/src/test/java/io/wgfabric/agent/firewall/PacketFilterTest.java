@@ -175,6 +175,7 @@ class PacketFilterTest {
         NftablesFirewall firewall = firewall(server);
         PacketFilter filter = filter(server, firewall);
         var denied = new DropStatistics.DeniedConnection(client.v6, server.v6, PortRange.parse("udp/514"));
+        assertEquals(Map.of(), filter.drops().totals());
 
         for (String allowedPort : List.of("tcp/80", "tcp/81", "tcp/82")) {
             filter.apply(config(server, allowFrom(client, allowedPort)), HostInterfaces.NONE);

@@ -1,0 +1,50 @@
+package io.wgfabric.agent.firewall;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Tells the changes of other programs from the agent's own in the output of {@code nft monitor}. A transaction is the
+ * agent's if it leaves every table that it touches with the marker of the latest rules. The process ID in the output is
+ * of no use, because it belongs to the host's PID namespace. Thread-safe.
+ */
+final class NftablesChangeFilter {
+    private static final String END_OF_TRANSACTION = "# new generation";
+
+    private final Map<String, String> markers = new HashMap<>();
+
+    /** The tables that the current transaction has changed since it last added their marker. */
+    private final Set<String> unmarked = new HashSet<>();
+
+    /** Announces that the agent loads a table whose last rule has the marker as its comment. */
+    synchronized void expect(String table, String marker) {
+        markers.put(table, '"' + marker + '"');
+    }
+
+    /** Consumes a line such as {@code add rule inet TABLE ...}. Returns whether it reveals another program's change. */
+    synchronized boolean isExternalChange(String line) {
+        if (line.startsWith(END_OF_TRANSACTION)) {
+            boolean external = !unmarked.isEmpty();
+            unmarked.clear();
+            return external;
+        }
+        String[] words = line.split(" ", 5);
+        if (words.length < 4 || !words[2].equals("inet")) {
+            return true;
+        }
+        String table = words[3];
+        String marker = markers.get(table);
+        if (marker == null) {
+            // Only the agent can change the copies that it owns.
+            return !markers.containsKey(NftablesFlushProtection.originalOf(table));
+        }
+        if (words[0].equals("add") && line.contains(marker)) {
+            unmarked.remove(table);
+        } else {
+            unmarked.add(table);
+        }
+        return false;
+    }
+}
