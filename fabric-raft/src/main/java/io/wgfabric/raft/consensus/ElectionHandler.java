@@ -123,8 +123,8 @@ final class ElectionHandler {
         deadline += core.settings.idleHeartbeatMillis();
     }
 
-    /** Undoes {@link #onLeaderIdle}, so that an idle leader that crashes is replaced as fast as a busy one. */
-    void onLeaderDisconnected() {
+    /** Undoes {@link #onLeaderIdle}, so that an idle leader that fails is replaced as fast as a busy one. */
+    void endLeaderIdle() {
         if (lastLeaderContact > core.now) {
             lastLeaderContact = core.now;
             resetTimer();

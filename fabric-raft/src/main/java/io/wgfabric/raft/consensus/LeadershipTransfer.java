@@ -2,6 +2,7 @@ package io.wgfabric.raft.consensus;
 
 import io.wgfabric.raft.consensus.RaftCore.Role;
 import io.wgfabric.raft.consensus.RaftMessage.TimeoutNow;
+import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,17 +40,14 @@ final class LeadershipTransfer {
         deadline = core.now + core.elections.timeout();
     }
 
-    /** Returns the recently active voter with the highest match index, or null. */
+    /** Returns the recently active voter with the highest match index, preferring connected ones; or null. */
     private @Nullable String selectTarget() {
-        String best = null;
-        long bestMatchIndex = -1;
-        for (String id : core.leaderRole.replicator.confirmedWithin(core.elections.timeout())) {
-            if (core.configuration().contains(id) && core.leaderRole.replicator.matchIndex(id) > bestMatchIndex) {
-                best = id;
-                bestMatchIndex = core.leaderRole.replicator.matchIndex(id);
-            }
-        }
-        return best;
+        LogReplicator replicator = core.leaderRole.replicator;
+        return replicator.confirmedWithin(core.elections.timeout()).stream()
+                .filter(core.configuration()::contains)
+                .max(Comparator.<String, Boolean>comparing(core.connected::contains)
+                        .thenComparingLong(replicator::matchIndex))
+                .orElse(null);
     }
 
     void tick() {

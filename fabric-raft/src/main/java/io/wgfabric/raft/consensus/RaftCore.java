@@ -177,7 +177,7 @@ public final class RaftCore {
             leaderRole.replicator.syncPeers();
             leaderRole.replicator.onReconnected(reconnected);
             if (leader != null && !connected.contains(leader)) {
-                elections.onLeaderDisconnected();
+                elections.endLeaderIdle();
             }
         } else if (event instanceof RaftEvent.SnapshotTaken taken) {
             onSnapshotTaken(taken);
@@ -192,6 +192,7 @@ public final class RaftCore {
             if (message instanceof VoteRequest request) {
                 if (from.equals(leader)) {
                     leader = null; // a campaigning leader has given up its lease
+                    elections.endLeaderIdle();
                 }
                 // Section 4.2.3: while the leader lease holds, ignore candidates and do not adopt their term.
                 if (!request.transfer() && elections.hasLeaderLease()) {

@@ -74,7 +74,8 @@ class IdleLeaderTest {
 
     @ParameterizedTest
     @MethodSource("clusters")
-    void transfersLeadershipAtOnce(InMemoryRaftCluster cluster) {
+    void transfersLeadershipAtOnceToAConnectedFollower(InMemoryRaftCluster cluster) {
+        cluster.isolate(cluster.leader().equals("a") ? "b" : "a");
         cluster.transferLeadership();
         cluster.run(SETTINGS.heartbeatMillis());
 
