@@ -44,7 +44,14 @@ public final class ClusterLeaveClient {
                 throw e;
             }
         }
-        tearDown(store);
+        try {
+            tearDown(store);
+        } catch (IOException | NetworkConfigException e) {
+            // A running agent cleans up concurrently, and erases the data directory once it has succeeded.
+            if (store.hasJoined()) {
+                throw e;
+            }
+        }
         store.erase();
     }
 
