@@ -232,7 +232,7 @@ final class StatusReporter {
             boolean pairsReported = !reportPeers || sampler.hasReported(reportablePairs(status));
             boolean skip =
                     periodic && pairsReported && suppressor.trySkip(receiver.currentStream(), this::stableStatus);
-            if ((!skip || suppressor.isHalfway()) && renewer.renewIfDue()) {
+            if ((!skip || suppressor.isHalfway() || renewer.isCaSwitchPending()) && renewer.renewIfDue()) {
                 receiver.reopen();
             }
             if (skip) {

@@ -397,9 +397,13 @@ public final class ControlPlaneClient {
             String secondary = addresses.get(1 + Math.floorMod(index + secondaryFailures.get(), addresses.size() - 1));
             HttpRequest request =
                     request(secondary, "POST", path, body, UUID.randomUUID().toString(), timeout);
-            var unused = clients.get(secondary, false)
-                    .sendAsync(request, BodyHandlers.discarding())
-                    .whenComplete((response, failure) -> secondaryFailures.addAndGet(failure == null ? 0 : 1));
+            ManagerHttpClient client = clients.get(secondary, false);
+            var unused = client.sendAsync(request, BodyHandlers.discarding()).whenComplete((response, failure) -> {
+                if (failure != null) {
+                    secondaryFailures.incrementAndGet();
+                    clients.recordAttempt(secondary, client, false);
+                }
+            });
         }
     }
 

@@ -16,8 +16,8 @@ public final class IdleHeartbeatSuppressor {
     /** Every Nth heartbeat is also sent to a second manager. The first might misreport this node's state. */
     private static final int COPY_PERIOD = 3;
 
-    /** Every Nth heartbeat is sent by a node with traffic to report, and to an older manager, which needs that many. */
-    private static final int SHORT_IDLE_PERIOD = 5;
+    private static final long REPORT_PERIOD =
+            NodePresenceTracker.REPORT_INTERVAL.dividedBy(NodePresenceTracker.HEARTBEAT_INTERVAL);
 
     /** The number of heartbeats so far, including skipped ones. */
     private int count;
@@ -45,6 +45,7 @@ public final class IdleHeartbeatSuppressor {
                 || lastCopy == 0
                 || openStream != stream
                 || skipped + 1 >= idlePeriod
+                || count + 1 - lastCopy >= IDLE_PERIOD
                 || !lastStatus.equals(status.get())) {
             return false;
         }
@@ -90,7 +91,7 @@ public final class IdleHeartbeatSuppressor {
      * @param quiet whether the manager allows the full interval and this node has no active tunnel
      */
     public void enterIdle(long openStream, Heartbeat status, boolean quiet) {
-        idlePeriod = quiet ? IDLE_PERIOD : SHORT_IDLE_PERIOD;
+        idlePeriod = quiet ? IDLE_PERIOD : REPORT_PERIOD;
         stream = openStream;
         lastStatus = openStream == 0 ? null : status;
     }

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In a static pair, exactly one node is the initiator, and only it configures endpoints and a keepalive. The responder
  * learns the endpoint from the handshake, so it cannot initiate one. Simultaneous initiations overwrite each other and
- * stall traffic for 5 s or more. In an on-demand pair, the agents arbitrate handshakes and set all endpoints, and the
- * initiator only starts those of a key rotation.
+ * stall traffic for 5 s or more. In an on-demand pair, the agents arbitrate handshakes and set all endpoints, and
+ * both are initiators.
  *
  * @param allowedIps its overlay addresses, a /32 and a /128, the same on both interfaces
  * @param slot the index of the interface that should carry the node's traffic: 0 for main, 1 for spare

@@ -48,6 +48,15 @@ class IdleHeartbeatSuppressorTest {
     }
 
     @Test
+    void heartbeatOutOfTurnDoesNotPostponeTheCopy() {
+        assertEquals(List.of(1, 2, -3), sent(12, true, true));
+        suppressor.recordSent();
+        suppressor.enterIdle(1, heartbeat(1), true);
+
+        assertEquals(List.of(-10), sent(25, true, true));
+    }
+
+    @Test
     void statusChangeOrNewStreamEndsIdleMode() {
         assertEquals(List.of(1, 2, -3), sent(3, false, false));
         suppressor.enterIdle(1, heartbeat(1), false);

@@ -35,6 +35,9 @@ public final class NodePresenceTracker {
      */
     public static final Duration IDLE_HEARTBEAT_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(20);
 
+    /** The longest heartbeat interval of a node that has tunnels to report, or whose manager is older. */
+    public static final Duration REPORT_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(5);
+
     /**
      * The heartbeat interval of a node that needs fast failover. This applies to a router or gateway with a standby.
      */

@@ -51,14 +51,15 @@ final class TunnelStatusTable {
         }
 
         /**
-         * Returns the time before which this node's tunnel reports count as stale. They should have been resent by now.
+         * Returns the time before which this node's tunnel reports count as stale. They should have been resent
+         * twice by now.
          */
         long staleBefore() {
             long pairs = Arrays.stream(reportedAt).filter(at -> at != NONE).count();
             long heartbeats = 1 + pairs / (Heartbeat.MAX_PAIRS - 1);
             return (long) lastReportAt
                     - STALE_MARGIN_SECONDS
-                    - heartbeats * NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.toSeconds();
+                    - 2 * heartbeats * NodePresenceTracker.REPORT_INTERVAL.toSeconds();
         }
 
         void clear(int index) {
