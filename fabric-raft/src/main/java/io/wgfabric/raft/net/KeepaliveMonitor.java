@@ -12,6 +12,9 @@ final class KeepaliveMonitor {
     /** A keepalive reply is delayed by 1/N of the timeout. Other traffic often makes the reply unnecessary. */
     private static final int PONG_DELAY_DIVISOR = 4;
 
+    /** Each end adapts its timeout on its own, so the remote end's may be much shorter than the local one. */
+    private static final long MAX_PONG_DELAY_MILLIS = 150;
+
     enum Action {
         NONE,
         SEND_PONG,
@@ -76,7 +79,8 @@ final class KeepaliveMonitor {
             return Action.CLOSE;
         }
         if (reads > 0 && (frames == 0 || pongs < frames)) {
-            return now - replyOwedSince < timeoutMillis / PONG_DELAY_DIVISOR ? Action.NONE : Action.SEND_PONG;
+            long delayMillis = Math.min(timeoutMillis / PONG_DELAY_DIVISOR, MAX_PONG_DELAY_MILLIS);
+            return now - replyOwedSince < delayMillis ? Action.NONE : Action.SEND_PONG;
         }
         resetCounters();
         return awaitingReplySince < 0 && now - lastReadAt > IDLE_MILLIS ? Action.SEND_PING : Action.NONE;

@@ -50,6 +50,13 @@ class KeepaliveMonitorTest {
     }
 
     @Test
+    void longLocalTimeoutDoesNotDelayPong() {
+        keepalive.onRead(100);
+        keepalive.onFrame(true);
+        assertEquals(Action.SEND_PONG, keepalive.check(250, 8 * TIMEOUT_MILLIS));
+    }
+
+    @Test
     void doesNotReplyToPong() {
         keepalive.onRead(100);
         keepalive.onFrame(false);
