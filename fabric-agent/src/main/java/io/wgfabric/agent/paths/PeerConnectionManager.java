@@ -101,13 +101,15 @@ public final class PeerConnectionManager implements AutoCloseable {
     private final UdpEventLoop.Timer announcements;
     private final Semaphore holdBudget = new Semaphore(MAX_HELD_PACKETS);
     private final List<Peer> uncommitted = new ArrayList<>();
-    private final long startedAt = UdpEventLoop.nowMillis();
 
     private volatile List<RelayStatus> relayStatus = List.of();
     private Address nextProxyAddress = FIRST_PROXY_ADDRESS;
     private int proxyPort;
     private int activeCount;
     private boolean isBehindNat;
+
+    /** The time from which having no relay is a failure, rather than a part of starting. */
+    private long relaysDueAt = UdpEventLoop.nowMillis() + RelayClient.REFRESH_INTERVAL_MILLIS;
 
     /** The connections of one WireGuard interface, keyed by {@link RelayFrame#bits}. */
     private record Slot(InterfaceSlot id, InetSocketAddress wireGuard, SharedPort port, Map<Long, Peer> peers) {}
@@ -277,8 +279,7 @@ public final class PeerConnectionManager implements AutoCloseable {
      * them. A firewall cannot be detected, so a node without a NAT does the same once the relays are overdue.
      */
     private void announceWithoutRelays() {
-        boolean overdue = !relays.status().isEmpty()
-                && UdpEventLoop.nowMillis() - startedAt >= RelayClient.REFRESH_INTERVAL_MILLIS;
+        boolean overdue = !relays.status().isEmpty() && UdpEventLoop.nowMillis() >= relaysDueAt;
         if ((isBehindNat || overdue) && relays.connected().isEmpty()) {
             announce();
         }
@@ -314,6 +315,9 @@ public final class PeerConnectionManager implements AutoCloseable {
         @Override
         public void onStatusChange() {
             relayStatus = relays.status();
+            if (!relays.connected().isEmpty()) {
+                relaysDueAt = UdpEventLoop.nowMillis();
+            }
             forEachConnection(connection -> {
                 if (connection.state().phase() != PathPhase.DIRECT) {
                     connection.handle(new PathEvent.NetworkChanged());
