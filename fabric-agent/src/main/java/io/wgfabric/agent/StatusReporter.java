@@ -320,6 +320,10 @@ final class StatusReporter {
                     && status.stats().reports().isEmpty();
             suppressor.enterIdle(stream, idleStatus, quiet);
         }
+        if (receiver.currentStream() != 0 && client.canStreamLeaveOverlay()) {
+            // A stream through the overlay would keep the tunnel to its manager from going idle.
+            receiver.reopen();
+        }
     }
 
     /** Returns whether this node may skip heartbeats. A static node behind a NAT learns its endpoint from them. */

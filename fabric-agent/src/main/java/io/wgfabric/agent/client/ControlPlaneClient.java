@@ -440,6 +440,11 @@ public final class ControlPlaneClient {
         return clients.get(manager, true).sendAsync(request, handler);
     }
 
+    /** Returns whether the latest {@link #openStream} fell back to an overlay address that is no longer needed. */
+    public boolean canStreamLeaveOverlay() {
+        return managers.isObsoleteFallback(streamManager);
+    }
+
     /** Moves the manager that last streamed netmaps to the end of the failover order. */
     public void demoteStreamManager() {
         managers.demote(streamManager);

@@ -68,6 +68,11 @@ final class ManagerAddressList {
         return List.copyOf(ordered);
     }
 
+    /** Returns whether this is an overlay address, although the last response came from an underlay address. */
+    boolean isObsoleteFallback(String manager) {
+        return overlayPreference == null && overlay.contains(manager);
+    }
+
     /** Moves a manager that has responded to the front of the list. */
     synchronized void prefer(String manager) {
         OverlayPreference preference = overlayPreference;

@@ -194,6 +194,23 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
 
     @Test
     @Order(5)
+    void tunnelToManagerGoesIdleAfterApiOutage() {
+        a.host().nft("""
+                table inet lab-api {
+                    chain out { type filter hook output priority 0; oifname eth0 tcp dport 7443 reject with tcp reset; }
+                }
+                """);
+        a.kill();
+        relaunch(a);
+        assertTrue(receivesNetmapUpdate(List.of(a)));
+        await("a tunnel to a manager", () -> managerIds.stream().anyMatch(a.activeConnections()::containsKey));
+
+        a.host().nft("delete table inet lab-api");
+        assertTrue(Await.poll(Duration.ofMinutes(3), () -> a.activeConnections().isEmpty()));
+    }
+
+    @Test
+    @Order(6)
     void directPairsWakeWithAllManagersDown() {
         NamespaceTestHost host = addHost("firewalled");
         host.nft(
