@@ -1,6 +1,7 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.dns.DnsConfigurator;
 import io.wgfabric.agent.firewall.FirewallAllowRules;
@@ -24,6 +25,8 @@ import java.util.Set;
 
 /** Permanently removes the local node from its cluster. */
 public final class ClusterLeaveClient {
+    private static final int TEARDOWN_ATTEMPTS = 4;
+
     private ClusterLeaveClient() {}
 
     /**
@@ -44,15 +47,23 @@ public final class ClusterLeaveClient {
                 throw e;
             }
         }
-        try {
-            tearDown(store);
-        } catch (IOException | NetworkConfigException e) {
-            // A running agent cleans up concurrently, and erases the data directory once it has succeeded.
-            if (store.hasJoined()) {
-                throw e;
+        tearDownWithRetry(store);
+        store.erase();
+    }
+
+    /** A running agent cleans up concurrently, and erases the data directory once it has succeeded. */
+    private static void tearDownWithRetry(LocalNodeStore store) throws IOException {
+        for (int attempt = 1; store.hasJoined(); attempt++) {
+            try {
+                tearDown(store);
+                return;
+            } catch (IOException | NetworkConfigException e) {
+                if (attempt == TEARDOWN_ATTEMPTS) {
+                    throw e;
+                }
+                ControlPlaneClient.sleepBeforeRetry();
             }
         }
-        store.erase();
     }
 
     /** Deletes the node's interfaces and reverts its host configuration without contacting the cluster. */

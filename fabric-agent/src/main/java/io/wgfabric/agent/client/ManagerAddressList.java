@@ -70,7 +70,7 @@ final class ManagerAddressList {
 
     /** Returns whether this is an overlay address, although the last response came from an underlay address. */
     boolean isObsoleteFallback(String manager) {
-        return overlayPreference == null && overlay.contains(manager);
+        return overlayPreference == null && overlay.contains(manager) && !underlay.contains(manager);
     }
 
     /** Moves a manager that has responded to the front of the list. */

@@ -37,6 +37,9 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
     /** Long enough for every periodic task of an agent to run. */
     private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(30);
 
+    /** WireGuard's Rekey-Timeout, which both ends wait for if their handshakes collide. */
+    private static final Duration HANDSHAKE_RETRY = Duration.ofSeconds(5);
+
     private static final Pattern ROUND_TRIP = Pattern.compile("time=([0-9.]+) ms");
 
     private final FabricNode a = addPeer("a");
@@ -129,13 +132,14 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
         assertFalse(Await.poll(OBSERVATION_PERIOD, () -> a.host().countedPackets("lab-pair") > packets));
     }
 
-    /** No pair but the first has a session yet, so both ends start a handshake. A collision would cost 5 s. */
+    /** No pair but the first has a session yet, so both ends start a handshake. */
     @Test
     @Order(2)
     void simultaneousFirstPacketsArrive() {
         List<Trial> bothWays = Stream.concat(allPairs(peers, false).stream(), allPairs(peers, true).stream())
                 .toList();
-        checkLatency("simultaneous first packets", 4, wake("both ends send at once", bothWays));
+        Duration slowest = wake("both ends send at once", bothWays);
+        assertTrue(slowest.compareTo(HANDSHAKE_RETRY) < 0, "a handshake was repeated: " + slowest);
         awaitActive(peers);
     }
 
