@@ -200,7 +200,7 @@ final class ServerCommand {
                 paramLabel = "mesh|hub",
                 converter = MeshSettingsCommand.TopologyConverter.class,
                 defaultValue = "mesh",
-                description = "Topology: mesh (a tunnel between every pair of nodes) or hub (hub-and-spoke through the"
+                description = "Topology: mesh (any two nodes connect on demand) or hub (hub-and-spoke through the"
                         + " managers). Change it later with 'fabric mesh set'. Default: ${DEFAULT-VALUE}.")
         private Topology topology = Topology.MESH;
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A node's settings for forwarding traffic. They cover its roles as hub, subnet router and gateway. Immutable.
  *
- * @param hub whether the node forwards traffic between nodes that have no direct tunnel; null for the default, which is
+ * @param hub whether the node forwards traffic between nodes that have no tunnel to each other; null for the default, which is
  *     true for a manager and false for a peer
  * @param offered the subnet routes that the node advertises, at most {@link ClusterLimits#MAX_ROUTES}; advertising a
  *     cluster pool signals that it is willing to be a hub

@@ -88,7 +88,7 @@ public final class MeshSettingsCommand {
                 names = "--topology",
                 paramLabel = "mesh|hub",
                 converter = TopologyConverter.class,
-                description = "Topology: mesh (a tunnel between every pair of nodes) or hub (hub-and-spoke).")
+                description = "Topology: mesh (any two nodes connect on demand) or hub (hub-and-spoke).")
         private @Nullable Topology topology;
 
         @Option(

@@ -343,7 +343,7 @@ public final class NodeCommand {
     @Command(
             name = "hub",
             description = "Make a node a hub, which forwards traffic between nodes that"
-                    + " have no direct tunnel. Managers are hubs by default.",
+                    + " have no tunnel to each other. Managers are hubs by default.",
             footer = {"  fabric node hub gw-1", "  fabric node hub m3 --off"})
     static final class HubCommand extends SingleNodeCommand {
 

@@ -124,7 +124,7 @@ public record NodeInfo(
     /**
      * Describes which traffic a node forwards for other nodes.
      *
-     * @param hub whether it relays between nodes that have no direct tunnel
+     * @param hub whether it forwards between nodes that have no tunnel to each other
      * @param offeredRoutes the subnet routes that it advertises; absent if there are none
      * @param routes the approved routes; absent if there are none
      * @param standbyRoutes the approved routes for which another router is active; absent if there are none

@@ -213,7 +213,7 @@ public final class FabricClient {
         return call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
     }
 
-    /** Sets whether a node is a hub, which forwards traffic between nodes that have no direct tunnel. */
+    /** Sets whether a node is a hub, which forwards traffic between nodes that have no tunnel to each other. */
     public ManagerResponse<NodeInfo> setHub(String node, boolean hub) {
         return call("PUT", nodePath(node) + "/hub", new SetHubRequest(hub), NodeInfo.class);
     }

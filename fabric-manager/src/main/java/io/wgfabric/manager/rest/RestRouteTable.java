@@ -236,7 +236,7 @@ final class RestRouteTable {
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/hub", nodes::setHub, OPERATOR, MANAGER)
                         .withSummary("Sets whether a node is a hub, which forwards traffic"
-                                + " between nodes that have no direct tunnel.")
+                                + " between nodes that have no tunnel to each other.")
                         .accepts(ApiRequests.SetHubRequest.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/ipv6", nodes::setIpv6, ITSELF)
