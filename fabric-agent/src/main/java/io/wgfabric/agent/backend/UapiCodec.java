@@ -90,10 +90,20 @@ final class UapiCodec implements WireGuardChange.PeerVisitor {
         if (peer.endpoint() != null) {
             appendLine("endpoint", peer.endpoint());
         }
-        if (peer.keepaliveSeconds() > 0) {
-            appendLine("persistent_keepalive_interval", peer.keepaliveSeconds());
-        }
         peer.allowedIps().forEach(prefix -> appendLine("allowed_ip", prefix));
+        if (peer.keepaliveSeconds() > 0) {
+            appendKeepalive(peer.key(), peer.keepaliveSeconds());
+        }
+    }
+
+    /**
+     * Sets the keepalive interval twice. After switching one on, wireguard-go sends a keepalive to every later peer of
+     * the request, until it reads another interval. That would wake idle pairs.
+     */
+    private void appendKeepalive(PublicKey key, int seconds) {
+        appendLine("persistent_keepalive_interval", seconds);
+        selectExistingPeer(key);
+        appendLine("persistent_keepalive_interval", seconds);
     }
 
     @Override
@@ -123,7 +133,7 @@ final class UapiCodec implements WireGuardChange.PeerVisitor {
     @Override
     public void setKeepalive(WireGuardChange.SetKeepalive change) {
         selectExistingPeer(change.key());
-        appendLine("persistent_keepalive_interval", change.seconds());
+        appendKeepalive(change.key(), change.seconds());
     }
 
     @Override

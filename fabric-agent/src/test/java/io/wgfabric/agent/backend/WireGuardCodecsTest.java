@@ -143,10 +143,26 @@ class WireGuardCodecsTest {
                 new WireGuardChange.AddPeer(0, new PeerConfig(PEER, Set.of(V4), Endpoint.parse("192.0.2.1:1"), 25)),
                 new WireGuardChange.SetKeepalive(0, PEER, 0),
                 new WireGuardChange.RemovePeer(0, PUBLIC));
-        String expected = "set=1\npublic_key=" + PEER_HEX
-                + "\nendpoint=192.0.2.1:1\npersistent_keepalive_interval=25\nallowed_ip=100.64.0.2/32\npublic_key="
-                + PEER_HEX + "\nupdate_only=true\npersistent_keepalive_interval=0\npublic_key="
-                + HexFormat.of().formatHex(PUBLIC.bytes()) + "\nupdate_only=true\nremove=true\n\n";
+        String expected = """
+                set=1
+                public_key=%1$s
+                endpoint=192.0.2.1:1
+                allowed_ip=100.64.0.2/32
+                persistent_keepalive_interval=25
+                public_key=%1$s
+                update_only=true
+                persistent_keepalive_interval=25
+                public_key=%1$s
+                update_only=true
+                persistent_keepalive_interval=0
+                public_key=%1$s
+                update_only=true
+                persistent_keepalive_interval=0
+                public_key=%2$s
+                update_only=true
+                remove=true
+
+                """.formatted(PEER_HEX, HexFormat.of().formatHex(PUBLIC.bytes()));
         assertEquals(expected, text(UapiCodec.encodePeerChanges(changes)));
     }
 

@@ -4,15 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.netns.NamespaceTestHost;
 import io.wgfabric.simulation.netns.NatRouter;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -215,6 +218,27 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
 
     @Test
     @Order(6)
+    void keyRotationWakesNoIdlePair() {
+        awaitIdle();
+        // Peers are configured in the order of their keys, so all others follow this one.
+        FabricNode active = Stream.of(b, home, office, mobile)
+                .min(Comparator.comparing(peer -> PublicKey.parse(peer.publicKey())))
+                .orElseThrow();
+        try (ContinuousPing pings = a.startPing(active.v4(), Duration.ofMillis(200))) {
+            pings.awaitReplies(5);
+            cluster.rotateKeys(a);
+            List<String> contacted = a.runChecked("wg", "show", FabricNode.INTERFACE, "transfer")
+                    .out()
+                    .lines()
+                    .filter(line -> !line.endsWith("\t0"))
+                    .map(line -> line.substring(0, line.indexOf('\t')))
+                    .toList();
+            assertEquals(List.of(active.publicKey()), contacted);
+        }
+    }
+
+    @Test
+    @Order(7)
     void directPairsWakeWithAllManagersDown() {
         NamespaceTestHost host = addHost("firewalled");
         host.nft(
