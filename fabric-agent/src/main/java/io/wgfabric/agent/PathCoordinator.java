@@ -4,6 +4,7 @@ import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.paths.PathReport;
 import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PeerConnectionManager;
+import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.relay.RelayStatus;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
@@ -66,7 +67,11 @@ final class PathCoordinator implements PeerConnectionManager.Listener {
         // A node that awaits approval has no pass yet. Its peers must not take it for an older agent.
         onDemand = host.canSharePorts();
         stored = settings.pathReport().orElse(null);
-        selector = new PathSelector(stored == null ? PathReport.INITIAL : stored, localManager, () -> fullPass.run());
+        selector = new PathSelector(
+                stored == null ? PathReport.INITIAL : stored,
+                localManager,
+                PingProber::isAnswered,
+                () -> fullPass.run());
     }
 
     /** Sets the action that requests a full reconcile pass. */

@@ -1,8 +1,8 @@
 package io.wgfabric.agent.paths;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.core.netmap.Netmap.Member;
-import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,6 +22,7 @@ final class HubMonitor implements AutoCloseable {
 
     private final Map<NodeId, Integer> lostPings = new ConcurrentHashMap<>();
     private final Set<NodeId> inFlight = ConcurrentHashMap.newKeySet();
+    private final Predicate<Address> answersPing;
     private final Runnable onChange;
     private final ThreadPoolExecutor executor =
             new ThreadPoolExecutor(0, MAX_CONCURRENT_PINGS, 1, TimeUnit.MINUTES, new SynchronousQueue<>(), task -> {
@@ -31,7 +32,8 @@ final class HubMonitor implements AutoCloseable {
             });
 
     /** @param onChange called on any thread when a hub has failed or recovered */
-    HubMonitor(Runnable onChange) {
+    HubMonitor(Predicate<Address> answersPing, Runnable onChange) {
+        this.answersPing = answersPing;
         this.onChange = onChange;
     }
 
@@ -54,10 +56,9 @@ final class HubMonitor implements AutoCloseable {
     private void ping(Member hub) {
         boolean wasAlive = isAlive(hub.id());
         do {
-            try {
-                var unused = PingProber.ping(hub.addresses().get(0).toInetAddress());
+            if (answersPing.test(hub.addresses().get(0))) {
                 lostPings.remove(hub.id());
-            } catch (IOException e) {
+            } else {
                 lostPings.merge(hub.id(), 1, (lost, one) -> Math.min(lost + one, MAX_LOST_PINGS));
             }
         } while (lostPings.containsKey(hub.id()) && isAlive(hub.id()));

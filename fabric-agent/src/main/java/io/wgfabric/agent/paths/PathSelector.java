@@ -9,6 +9,7 @@ import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -112,11 +113,13 @@ public final class PathSelector implements AutoCloseable {
     /**
      * @param previous the report of the previous agent process
      * @param localManager the {@code HOST:PORT} at which a manager's agent reaches its own manager; null on a peer
+     * @param answersPing pings a hub once; called on background threads, and may block
      * @param onHubChange called on any thread when a hub has failed or recovered
      */
-    public PathSelector(PathReport previous, @Nullable String localManager, Runnable onHubChange) {
+    public PathSelector(
+            PathReport previous, @Nullable String localManager, Predicate<Address> answersPing, Runnable onHubChange) {
         this.localManager = localManager;
-        hubMonitor = new HubMonitor(onHubChange);
+        hubMonitor = new HubMonitor(answersPing, onHubChange);
         sessions = new SessionHistory(previous.sessions());
         staticPeers = previous.staticPeers() == null ? null : Set.copyOf(previous.staticPeers());
     }

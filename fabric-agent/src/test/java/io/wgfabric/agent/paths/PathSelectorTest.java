@@ -56,7 +56,7 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
     private static final PrivateKey OWN_KEY = PrivateKey.generate(new SecureRandom());
 
     private final Map<PublicKey, ObservedPeerState> entries = new HashMap<>();
-    private PathSelector selector = new PathSelector(PathReport.INITIAL, null, () -> {});
+    private PathSelector selector = new PathSelector(PathReport.INITIAL, null, hub -> true, () -> {});
     private @Nullable PeerConnectionManager connections;
     private Instant now = START;
 
@@ -188,7 +188,7 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
 
         // A reboot keeps only the stored report.
         PathReport stored = JsonRecordCodec.read(JsonRecordCodec.write(selector.report(now)), PathReport.class);
-        selector = new PathSelector(stored, null, () -> {});
+        selector = new PathSelector(stored, null, hub -> true, () -> {});
         connectOnDemand(self);
         entries.clear();
         assertTrue(onDemandPath(self, other).renewsSession());
