@@ -82,7 +82,12 @@ public final class JavaCommandLineBuilder {
     public static List<String> fabric(List<String> options) {
         String launcher = System.getProperty(LAUNCHER_PROPERTY);
         if (launcher != null) {
-            return launcher(launcher, options);
+            // The launcher has its own startup options, and would not use its archive with these.
+            return launcher(
+                    launcher,
+                    options.stream()
+                            .filter(option -> !FAST_STARTUP.contains(option))
+                            .toList());
         }
         ensureCdsArchive();
         return forMainClass(options, FabricMain.class);
