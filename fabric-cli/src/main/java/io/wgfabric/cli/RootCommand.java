@@ -7,6 +7,7 @@ import io.wgfabric.cli.admin.AgentlessDeviceCommand;
 import io.wgfabric.cli.admin.ApplyCommand;
 import io.wgfabric.cli.admin.AuditCommand;
 import io.wgfabric.cli.admin.BackupCommand;
+import io.wgfabric.cli.admin.CaCommand;
 import io.wgfabric.cli.admin.CliContextCommand;
 import io.wgfabric.cli.admin.ClusterStatusCommand;
 import io.wgfabric.cli.admin.ClusterTimeCommand;
@@ -66,6 +67,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     ClusterStatusCommand.class,
     OperatorCredentialCommand.class,
     SigningKeyCommand.class,
+    CaCommand.class,
     ClusterTimeCommand.class,
     AuditCommand.class,
     BackupCommand.class,

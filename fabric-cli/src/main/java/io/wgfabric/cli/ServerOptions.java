@@ -9,6 +9,7 @@ import io.wgfabric.manager.storage.ServerSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Command-line options of a manager. An omitted option takes its default, or on a restart its previous value. */
@@ -90,6 +91,9 @@ final class ServerOptions {
                     + " Default: adapts to the network.")
     private @Nullable Integer electionTimeout;
 
+    @Mixin
+    private TlsOptions tls = new TlsOptions();
+
     /** Returns a factory for the Raft log. Unlike the other options, the election timeout is not persisted. */
     ReplicatedLogFactory replication() {
         if (electionTimeout == null) {
@@ -146,7 +150,8 @@ final class ServerOptions {
                 orDefault(stunPort, previous.stunPort()),
                 interfaceName == null ? previous.interfaceName() : interfaceName,
                 previous.tunnel() && !noTunnel,
-                previous.sealingKey());
+                previous.sealingKey(),
+                tls.applyTo(previous.tlsOrDefault()));
         return sealingKey == null ? updated : updated.withSealingKey(sealingKey);
     }
 

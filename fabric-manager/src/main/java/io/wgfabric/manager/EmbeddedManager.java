@@ -8,7 +8,6 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.log.ReplicationEngine;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
@@ -345,7 +344,7 @@ public final class EmbeddedManager implements AutoCloseable {
         @Override
         public AutoCloseable serve(
                 RestService restService,
-                ReloadableKeyManager keyManager,
+                X509ExtendedKeyManager keyManager,
                 X509ExtendedTrustManager trust,
                 ServerSettings unused) {
             RestApiDependencies context = restService.context();

@@ -2,6 +2,7 @@ package io.wgfabric.manager;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.core.crypto.CertificateAuthority;
+import io.wgfabric.core.crypto.ClusterClientHello;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
@@ -40,7 +41,7 @@ public final class ManagerTlsConfig {
     private final X509ExtendedKeyManager keyManager = new SniKeyManager();
     private final X509ExtendedTrustManager trustManager;
     private final SSLContext context;
-    private volatile @Nullable ReloadableKeyManager activeCertificate;
+    private volatile @Nullable X509ExtendedKeyManager activeCertificate;
 
     ManagerTlsConfig(String host, @Nullable X509ExtendedKeyManager applicationKeyManager) {
         this.host = host;
@@ -68,7 +69,7 @@ public final class ManagerTlsConfig {
     }
 
     /** Sets the certificate for new TLS handshakes. With null, all handshakes for the manager's hostname fail. */
-    void setCertificate(@Nullable ReloadableKeyManager certificate) {
+    void setCertificate(@Nullable X509ExtendedKeyManager certificate) {
         activeCertificate = certificate;
     }
 
@@ -80,6 +81,7 @@ public final class ManagerTlsConfig {
     /** Returns whether a TLS handshake is meant for the embedding application. See RFC 6066 section 3 (SNI). */
     private boolean isForApplication(@Nullable SSLSession handshake) {
         return handshake instanceof ExtendedSSLSession session
+                && !ClusterClientHello.matches(session)
                 && session.getRequestedServerNames().stream()
                         .anyMatch(name -> name instanceof SNIHostName hostName
                                 && !hostName.getAsciiName().equalsIgnoreCase(host));

@@ -3,6 +3,7 @@ package io.wgfabric.agent.client;
 import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.core.crypto.ClusterClientHello;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -213,12 +214,11 @@ public final class ManagerHttpClient {
                 .proxy(key.proxy() == null ? HttpClient.Builder.NO_PROXY : ProxySelector.of(key.proxy()))
                 // These tasks never block on a manager and cost less than a handoff to another thread.
                 .executor(Runnable::run);
+        SSLParameters parameters = ClusterClientHello.parameters(tls);
         if (key.serverName() != null) {
-            SSLParameters parameters = tls.getDefaultSSLParameters();
             parameters.setServerNames(List.of(new SNIHostName(key.serverName().replaceFirst("\\.$", ""))));
-            builder.sslParameters(parameters);
         }
-        return builder.build();
+        return builder.sslParameters(parameters).build();
     }
 
     private <T> HttpResponse<T> accept(Attempt attempt, HttpResponse<T> response) throws IOException {

@@ -181,7 +181,8 @@ class ClockSkewTest extends ClusterTestBase {
                 InstantSource.system(),
                 () -> new RaftMemberStatus("m1", RaftMemberStatus.Role.FOLLOWER, "m2", 1, 1, 1, voters, voters),
                 datagram -> {});
-        ManagerCertificateRenewer renewer = new ManagerCertificateRenewer(store, ManagerCredentials.of(store), clock);
+        ManagerCertificateRenewer renewer =
+                new ManagerCertificateRenewer(store, ManagerCredentials.of(store), clock, manager.settings());
 
         localClock.offset = Duration.ofDays(2);
         renewer.renewIfNeeded(view(manager), keyring);

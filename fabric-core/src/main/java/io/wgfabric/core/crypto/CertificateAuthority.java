@@ -21,6 +21,7 @@ import java.util.Date;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import org.bouncycastle.asn1.ASN1Encoding;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
@@ -28,9 +29,11 @@ import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.GeneralNamesBuilder;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.asn1.x509.Time;
+import org.bouncycastle.asn1.x509.Validity;
 import org.bouncycastle.cert.CertIOException;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
@@ -38,7 +41,7 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster's certificate authority: a single-level ECDSA P-256 CA with path length 0. Thread-safe. */
+/** The cluster's certificate authority: a single-level ECDSA P-256 CA. Thread-safe. */
 public final class CertificateAuthority {
     private static final Duration CA_LIFETIME = Duration.ofDays(3650);
 
@@ -55,22 +58,13 @@ public final class CertificateAuthority {
     private final X509Certificate certificate;
     private final PrivateKey key;
     private final Duration nodeCertLifetime;
-    private volatile @Nullable ValidityPeriod lastValidity;
+    private volatile @Nullable CachedValidity lastValidity;
 
     /**
      * A cached certificate validity period. Certificates issued in the same second share it, because encoding times is
      * slow.
      */
-    private record ValidityPeriod(long second, Duration lifetime, Time notBefore, Time notAfter) {
-        static ValidityPeriod of(@Nullable ValidityPeriod last, Instant now, Duration lifetime) {
-            if (last != null && last.second == now.getEpochSecond() && last.lifetime.equals(lifetime)) {
-                return last;
-            }
-            Time notBefore = new Time(Date.from(now.minus(CLOCK_SKEW)));
-            return new ValidityPeriod(
-                    now.getEpochSecond(), lifetime, notBefore, new Time(Date.from(now.plus(lifetime))));
-        }
-    }
+    private record CachedValidity(long second, Duration lifetime, Validity validity) {}
 
     public CertificateAuthority(X509Certificate certificate, PrivateKey key) {
         this(certificate, key, NODE_CERT_LIFETIME);
@@ -112,7 +106,8 @@ public final class CertificateAuthority {
         X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
                 name, randomSerial(), Date.from(now.minus(CLOCK_SKEW)), notAfter, name, subject);
         try {
-            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(0));
+            // Go counts the next CA's cross-certificate against the path length, although it is self-issued.
+            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(issuer == null ? 1 : 0));
             builder.addExtension(
                     Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.digitalSignature));
             addKeyIdentifiers(builder, subject, issuer);
@@ -153,16 +148,30 @@ public final class CertificateAuthority {
 
     /** Issues a node certificate in DER form. This skips parsing, which is slower than signing. */
     public Bytes issueEncoded(PublicKey subject, NodeIdentity identity, Instant now) {
-        X509v3CertificateBuilder builder =
-                leafBuilder(identity.node().text(), identity.cluster(), subject, now, nodeCertLifetime);
+        return issue(
+                subject,
+                identity,
+                validity(now, nodeCertLifetime),
+                Set.of(new SubjectAltName(identity.node().text())));
+    }
+
+    /** Reissues a node certificate for the given DNS names and IP addresses. Its key and validity period are kept. */
+    public X509Certificate reissueFor(X509Certificate node, Set<SubjectAltName> hosts) {
+        Validity validity = new Validity(new Time(node.getNotBefore()), new Time(node.getNotAfter()));
+        return Certificates.decode(
+                issue(node.getPublicKey(), NodeIdentity.of(node).orElseThrow(), validity, hosts));
+    }
+
+    private Bytes issue(PublicKey subject, NodeIdentity identity, Validity validity, Set<SubjectAltName> hosts) {
+        GeneralNamesBuilder names = new GeneralNamesBuilder()
+                .addName(new GeneralName(GeneralName.uniformResourceIdentifier, identity.uri()));
+        hosts.forEach(host -> names.addName(host.toGeneralName()));
+        X509v3CertificateBuilder builder = leafBuilder(identity.node().text(), identity.cluster(), subject, validity);
         try {
             builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
                 KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
             }));
-            builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(new GeneralName[] {
-                new GeneralName(GeneralName.uniformResourceIdentifier, identity.uri()),
-                new GeneralName(GeneralName.dNSName, identity.node().text())
-            }));
+            builder.addExtension(Extension.subjectAlternativeName, false, names.build());
         } catch (CertIOException e) {
             throw new CryptoException("cannot create the node certificate", e);
         }
@@ -174,7 +183,7 @@ public final class CertificateAuthority {
      * key.
      */
     public X509Certificate issueNetmapSigner(ClusterId cluster, int generation, PublicKey subject, Instant now) {
-        X509v3CertificateBuilder builder = leafBuilder(CONFIG_SIGNER, cluster, subject, now, CA_LIFETIME);
+        X509v3CertificateBuilder builder = leafBuilder(CONFIG_SIGNER, cluster, subject, validity(now, CA_LIFETIME));
         try {
             var uri = new GeneralName(GeneralName.uniformResourceIdentifier, netmapSignerUri(cluster, generation));
             builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(uri));
@@ -222,15 +231,25 @@ public final class CertificateAuthority {
         return "wgfabric://" + cluster + "/" + CONFIG_SIGNER + (generation == 1 ? "" : "/" + generation);
     }
 
-    private X509v3CertificateBuilder leafBuilder(
-            String name, ClusterId cluster, PublicKey subject, Instant now, Duration lifetime) {
-        ValidityPeriod validity = ValidityPeriod.of(lastValidity, now, lifetime);
-        lastValidity = validity;
+    private Validity validity(Instant now, Duration lifetime) {
+        CachedValidity cached = lastValidity;
+        if (cached == null
+                || cached.second() != now.getEpochSecond()
+                || !cached.lifetime().equals(lifetime)) {
+            Validity validity =
+                    new Validity(new Time(Date.from(now.minus(CLOCK_SKEW))), new Time(Date.from(now.plus(lifetime))));
+            cached = new CachedValidity(now.getEpochSecond(), lifetime, validity);
+            lastValidity = cached;
+        }
+        return cached.validity();
+    }
+
+    private X509v3CertificateBuilder leafBuilder(String name, ClusterId cluster, PublicKey subject, Validity validity) {
         X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
                 X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()),
                 randomSerial(),
-                validity.notBefore(),
-                validity.notAfter(),
+                validity.getNotBefore(),
+                validity.getNotAfter(),
                 new X500Name("CN=" + name + ",O=" + cluster),
                 subject);
         try {

@@ -47,12 +47,16 @@ public final class Certificates {
 
     /** Returns the URI subject alternative names of a certificate (RFC 5280 section 4.2.1.6). */
     static List<String> uris(X509Certificate certificate) {
+        return alternativeNames(certificate, GeneralName.uniformResourceIdentifier);
+    }
+
+    static List<String> alternativeNames(X509Certificate certificate, int type) {
         try {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
             return names == null
                     ? List.of()
                     : names.stream()
-                            .filter(name -> name.get(0).equals(GeneralName.uniformResourceIdentifier))
+                            .filter(name -> name.get(0).equals(type))
                             .map(name -> String.valueOf(name.get(1)))
                             .toList();
         } catch (CertificateParsingException e) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The old CA cross-certifies the new CA's key ("new with old", RFC 4210 section 4.4), so a node that missed the
  * rotation accepts certificates from the new CA until the old one is retired. Both CAs have the same subject name, so
- * the cross-certificate is self-issued and does not count against a path length of 0 (RFC 5280 section 4.2.1.9).
+ * the cross-certificate is self-issued and does not count against a path length limit (RFC 5280 section 4.2.1.9).
  */
 public final class TrustBundle {
     /** The maximum chain length: leaf, cross-certificate and old CA. */

@@ -9,12 +9,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,15 +32,9 @@ class OpensslInteropTest {
     @SuppressWarnings("NullAway.Init")
     private Path directory;
 
-    private String pem(String name, X509Certificate certificate) throws IOException, GeneralSecurityException {
-        byte[] lineSeparator = "\n".getBytes(StandardCharsets.US_ASCII);
-        Path file = directory.resolve(name);
-        Files.writeString(
-                file,
-                "-----BEGIN CERTIFICATE-----\n"
-                        + Base64.getMimeEncoder(64, lineSeparator).encodeToString(certificate.getEncoded())
-                        + "\n-----END CERTIFICATE-----\n");
-        return file.toString();
+    private String pem(String name, X509Certificate certificate) throws IOException {
+        return Files.writeString(directory.resolve(name), PemFiles.format(List.of(certificate)))
+                .toString();
     }
 
     private void verify(String... arguments) throws Exception {

@@ -46,6 +46,7 @@ import io.wgfabric.core.wire.ApiResponses.SealingKeyRotationResponse;
 import io.wgfabric.core.wire.ApiResponses.SetTimeResponse;
 import io.wgfabric.core.wire.ApiResponses.SignInLink;
 import io.wgfabric.core.wire.ApiResponses.SignInOptions;
+import io.wgfabric.core.wire.CaBundle;
 import io.wgfabric.core.wire.CreateOperatorResponse;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.OperatorInfo;
@@ -454,6 +455,11 @@ public final class FabricClient {
     /** Lists the cluster's signing keys. They sign join tokens, netmaps and certificates. */
     public ManagerResponse<List<SigningKeyInfo>> listSigningKeys() {
         return list("/v1/signing-keys", SigningKeyInfo.class);
+    }
+
+    /** Returns the CA certificates with which other TLS clients can verify the managers. */
+    public ManagerResponse<CaBundle> getCaBundle() {
+        return call("GET", "/v1/ca", null, CaBundle.class);
     }
 
     /** Starts a signing key rotation, which completes automatically. Admins only. */

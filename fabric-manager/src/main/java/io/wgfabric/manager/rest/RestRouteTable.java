@@ -27,6 +27,7 @@ import io.wgfabric.core.wire.AgentlessDeviceMessages;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.ApiResponses;
 import io.wgfabric.core.wire.BuildVersion;
+import io.wgfabric.core.wire.CaBundle;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.core.wire.CertificateResponse;
 import io.wgfabric.core.wire.CreateOperatorResponse;
@@ -390,6 +391,9 @@ final class RestRouteTable {
                 route(DELETE, "/v1/identity-provider", operators::removeProvider, ADMIN)
                         .withSummary("Removes the identity provider, revoking access for all its users.")
                         .returns(ApiResponses.IdentityProviderResponse.class),
+                route(GET, "/v1/ca", signing::caBundle, VIEWER, MANAGER)
+                        .withSummary("Returns the cluster's CA certificates.")
+                        .returns(CaBundle.class),
                 route(GET, "/v1/signing-keys", signing::list, VIEWER, MANAGER)
                         .withSummary("Lists the keys that sign join tokens, netmaps and certificates.")
                         .returnsPage(SigningKeyInfo.class),

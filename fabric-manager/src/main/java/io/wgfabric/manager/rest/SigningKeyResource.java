@@ -6,7 +6,11 @@ import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.core.crypto.PemFiles;
+import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.wire.ApiRequests.RetireKeyRequest;
+import io.wgfabric.core.wire.CaBundle;
 import io.wgfabric.core.wire.SigningKeyInfo;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
@@ -33,6 +37,13 @@ final class SigningKeyResource {
             return exchange.page(
                     read, keys, SigningKeyType::text, key -> row(key, view.signingKeyGenerations(key), view));
         });
+    }
+
+    void caBundle(RestExchange exchange) {
+        support.respondToRead(
+                exchange,
+                read -> new CaBundle(PemFiles.format(
+                        TrustBundle.of(Netmap.caCertificates(read.view())).trustedCas())));
     }
 
     void rotate(RestExchange exchange) {

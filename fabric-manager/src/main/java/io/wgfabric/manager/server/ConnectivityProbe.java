@@ -1,6 +1,7 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.underlay.UnderlayAddressFinder;
+import io.wgfabric.core.crypto.ClusterClientHello;
 import io.wgfabric.manager.storage.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -29,6 +30,7 @@ public final class ConnectivityProbe {
         try (Socket plain = connect(target);
                 SSLSocket socket =
                         (SSLSocket) tls.getSocketFactory().createSocket(plain, target.host(), target.port(), true)) {
+            socket.setSSLParameters(ClusterClientHello.parameters(tls));
             socket.startHandshake();
             return true;
         } catch (IOException e) {

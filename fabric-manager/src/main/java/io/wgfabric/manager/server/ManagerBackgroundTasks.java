@@ -143,11 +143,12 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         }
     }
 
-    private void schedule(Duration period, Runnable... tasks) {
+    void schedule(Duration period, Runnable... tasks) {
         var unused = executor.scheduleWithFixedDelay(() -> runAll(tasks), 0, period.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private static void runAll(Runnable... tasks) {
+    /** Runs each task, and only logs its failure. */
+    static void runAll(Runnable... tasks) {
         for (Runnable task : tasks) {
             try {
                 task.run();

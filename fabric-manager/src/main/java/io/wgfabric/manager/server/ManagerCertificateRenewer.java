@@ -4,11 +4,15 @@ import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.NodeIdentity;
+import io.wgfabric.core.crypto.SubjectAltName;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.CertificateIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.manager.tls.ManagerHostNames;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger;
@@ -16,11 +20,12 @@ import java.lang.System.Logger.Level;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.Set;
 
 /**
- * Renews a manager's own certificate. It does so when renewal is due or the active CA changes, and also persists the
- * trust bundle. A manager holds the CA key and issues its own certificate, so a cluster recovers even after all
- * managers were down for a long time. Not thread-safe.
+ * Renews a manager's own certificate. It does so when renewal is due or the active CA or the manager's names change,
+ * and also persists the trust bundle. A manager holds the CA key and issues its own certificate, so a cluster recovers
+ * even after all managers were down for a long time. Not thread-safe.
  */
 final class ManagerCertificateRenewer {
     private static final Logger LOGGER = System.getLogger(ManagerCertificateRenewer.class.getName());
@@ -28,11 +33,14 @@ final class ManagerCertificateRenewer {
     private final IdentityStore store;
     private final ManagerCredentials credentials;
     private final ClusterClock clock;
+    private final ServerSettings settings;
 
-    ManagerCertificateRenewer(IdentityStore store, ManagerCredentials credentials, ClusterClock clock) {
+    ManagerCertificateRenewer(
+            IdentityStore store, ManagerCredentials credentials, ClusterClock clock, ServerSettings settings) {
         this.store = store;
         this.credentials = credentials;
         this.clock = clock;
+        this.settings = settings;
     }
 
     /**
@@ -53,6 +61,20 @@ final class ManagerCertificateRenewer {
                 && latestBundle.generationOf(certificate) != latestBundle.generationOf(latestBundle.activeCa());
     }
 
+    /**
+     * Reissues the certificate if this manager's names or addresses have changed. The validity period is kept, so this
+     * needs no confirmed clock.
+     */
+    private X509Certificate withCurrentNames(
+            X509Certificate certificate, Node self, FabricStateView view, ClusterKeyring keyring) {
+        Set<SubjectAltName> names = ManagerHostNames.of(settings, self, view);
+        boolean sameCa =
+                keyring.ca().certificate().equals(credentials.trustBundle().activeCa());
+        return sameCa && !names.equals(SubjectAltName.allOf(certificate))
+                ? keyring.ca().reissueFor(certificate, names)
+                : certificate;
+    }
+
     /** Returns the version number (generation) of the CA that issued this manager's certificate. */
     int caGeneration() {
         return credentials.trustBundle().generationOf(credentials.certificate());
@@ -68,22 +90,23 @@ final class ManagerCertificateRenewer {
             if (!credentials.trustBundle().equals(store.trustBundle())) {
                 store.saveTrustBundle(credentials.trustBundle());
             }
-            X509Certificate certificate = credentials.certificate();
-            if (!isDue(certificate) && !isFromOldCa(certificate, keyring.trustBundle())) {
-                return;
-            }
-            Optional<Node> self = view.node(store.identity().node());
+            X509Certificate current = credentials.certificate();
+            Optional<Node> self =
+                    NodeIdentity.of(current).map(NodeIdentity::node).flatMap(view::node);
             if (self.isEmpty() || !self.get().isActive()) {
                 return;
             }
-            X509Certificate renewed = CertificateIssuer.issue(keyring, self.get(), certificate.getPublicKey(), clock);
-            if (credentials.trustBundle().generationOf(renewed) == 0) {
+            boolean due = isDue(current) || isFromOldCa(current, keyring.trustBundle());
+            X509Certificate valid =
+                    due ? CertificateIssuer.issue(keyring, self.get(), current.getPublicKey(), clock) : current;
+            X509Certificate renewed = withCurrentNames(valid, self.get(), view, keyring);
+            if (renewed.equals(current) || credentials.trustBundle().generationOf(renewed) == 0) {
                 return;
             }
             store.saveCertificate(Certificates.encode(renewed));
             credentials.setCertificate(renewed);
             Instant expires = renewed.getNotAfter().toInstant();
-            LOGGER.log(Level.INFO, "Renewed the manager certificate; valid until {0}", expires);
+            LOGGER.log(due ? Level.INFO : Level.DEBUG, "Renewed the manager certificate; valid until {0}", expires);
         } catch (IOException e) {
             throw new UncheckedIOException(e.getMessage(), e);
         }

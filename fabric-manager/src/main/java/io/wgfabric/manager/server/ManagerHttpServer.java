@@ -1,9 +1,9 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
+import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /** The HTTP server that exposes a manager's API. It is standalone or belongs to an embedding application. */
@@ -14,7 +14,7 @@ public interface ManagerHttpServer {
     /** Serves the API over TLS 1.3, with optional client certificates, until the returned handle is closed. */
     AutoCloseable serve(
             RestService service,
-            ReloadableKeyManager keyManager,
+            X509ExtendedKeyManager keyManager,
             X509ExtendedTrustManager trustManager,
             ServerSettings settings);
 }

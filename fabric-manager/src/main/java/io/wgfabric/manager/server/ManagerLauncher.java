@@ -362,7 +362,7 @@ final class ManagerLauncher {
             SealingKeyFile keyFile,
             ManagerCredentials credentials)
             throws IOException {
-        Runnable renewal = renewalTask(directory, credentials, fabric, keyFile, environment);
+        Runnable renewal = renewalTask(directory, settings, credentials, fabric, keyFile, environment);
         renewal.run();
         ManagerRemovalDetector detector = ManagerRemovalDetector.of(directory, credentials, fabric);
         ReplicaCatchUpWaiter.await(
@@ -411,13 +411,14 @@ final class ManagerLauncher {
      */
     private static Runnable renewalTask(
             DataDirectory directory,
+            ServerSettings settings,
             ManagerCredentials credentials,
             FabricStateReplica fabric,
             SealingKeyFile keyFile,
             ManagerDependencies environment)
             throws IOException {
         ManagerCertificateRenewer renewer =
-                new ManagerCertificateRenewer(directory.identityStore(), credentials, fabric.clock());
+                new ManagerCertificateRenewer(directory.identityStore(), credentials, fabric.clock(), settings);
         AtomicBoolean warned = new AtomicBoolean();
         SealingKeyUpdater sealingKeyUpdater = new SealingKeyUpdater(
                 keyFile, directory.identityStore().identity().node());

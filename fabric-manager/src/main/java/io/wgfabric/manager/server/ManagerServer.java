@@ -33,6 +33,7 @@ import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.PassphraseProvider;
 import io.wgfabric.manager.storage.SealingKeyFile;
 import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.manager.tls.ServerKeyManager;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -220,21 +221,27 @@ public final class ManagerServer implements AutoCloseable {
         RestService service = new RestService(context);
         resources.addFirst(service);
         var trust = new PermissiveClientTrustManager(credentials.trustBundle().activeCa());
-        resources.addFirst(environment.frontend().serve(service, credentials.keyManager(), trust, settings));
+        var renewer = new ManagerCertificateRenewer(
+                node, credentials, context.fabric().clock(), settings);
+        // The first client must already see this manager's current names.
+        ManagerBackgroundTasks.runAll(
+                () -> renewer.renewIfNeeded(context.fabric().view(), context.keyring()));
+        var keyManager = new ServerKeyManager(credentials.keyManager(), settings.tlsOrDefault());
+        resources.addFirst(environment.frontend().serve(service, keyManager, trust, settings));
         ManagerBackgroundTasks tasks = new ManagerBackgroundTasks(
                 context,
                 settings,
                 advertised,
                 addressBook,
                 sealingKeyUpdater,
-                new ManagerCertificateRenewer(
-                        node, credentials, context.fabric().clock()),
+                renewer,
                 directory,
                 credentials,
                 this::onRemoved,
                 this::onHalted);
         resources.addFirst(tasks);
         tasks.start();
+        tasks.schedule(ServerKeyManager.RELOAD_INTERVAL, keyManager::reload);
         startUdpRelay(service.relay(), advertised);
         if (settings.stunPort() != 0) {
             resources.addFirst(StunServer.start(settings.bind(), settings.stunPort()));

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param stunPort the UDP port of the STUN server, or 0 to disable it
  * @param tunnel whether this manager joins the mesh, which requires permission to create interfaces
  * @param sealingKey the path of the sealing key file, or null for {@code sealing.key} in the data directory
+ * @param tls the HTTPS certificates, or null for the defaults
  */
 public record ServerSettings(
         String name,
@@ -26,7 +27,8 @@ public record ServerSettings(
         int stunPort,
         String interfaceName,
         boolean tunnel,
-        @Nullable String sealingKey) {
+        @Nullable String sealingKey,
+        @Nullable TlsSettings tls) {
     public static final int DEFAULT_PORT = 7443;
     public static final int DEFAULT_REPLICATION_PORT = 7800;
     public static final int DEFAULT_WIREGUARD_PORT = 51820;
@@ -34,6 +36,8 @@ public record ServerSettings(
     public static final String DEFAULT_INTERFACE = "wgf0";
 
     public ServerSettings {
+        // Omit the defaults, so that older versions can read the file.
+        tls = TlsSettings.DEFAULT.equals(tls) ? null : tls;
         IntStream.of(advertisedPort, port, replicationPort, wireguardPort, sparePort)
                 .forEach(ServerSettings::checkPort);
         if (stunPort != 0) {
@@ -76,6 +80,7 @@ public record ServerSettings(
                 stunPort,
                 interfaceName,
                 tunnel,
+                null,
                 null);
     }
 
@@ -93,7 +98,12 @@ public record ServerSettings(
                 stunPort,
                 interfaceName,
                 tunnel,
-                file.toAbsolutePath().normalize().toString());
+                file.toAbsolutePath().normalize().toString(),
+                tls);
+    }
+
+    public TlsSettings tlsOrDefault() {
+        return tls == null ? TlsSettings.DEFAULT : tls;
     }
 
     public HostPort apiAddress() {

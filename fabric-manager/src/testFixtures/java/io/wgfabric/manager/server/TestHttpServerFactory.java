@@ -1,7 +1,6 @@
 package io.wgfabric.manager.server;
 
 import com.sun.net.httpserver.HttpsServer;
-import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
 import io.wgfabric.manager.rest.RestService;
@@ -11,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /** Decides which HTTP server library the managers in a test use. */
@@ -49,7 +49,7 @@ public final class TestHttpServerFactory {
         @Override
         public AutoCloseable serve(
                 RestService service,
-                ReloadableKeyManager keyManager,
+                X509ExtendedKeyManager keyManager,
                 X509ExtendedTrustManager trustManager,
                 ServerSettings settings) {
             HttpsServer server;

@@ -1,7 +1,6 @@
 package io.wgfabric.javalin.http;
 
 import io.javalin.Javalin;
-import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
@@ -10,6 +9,7 @@ import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.server.ManagerHttpServer;
 import io.wgfabric.manager.server.PortChecker;
 import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.manager.tls.CustomCertificate;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.eclipse.jetty.alpn.server.ALPNServerConnectionFactory;
 import org.eclipse.jetty.http2.server.HTTP2ServerConnectionFactory;
@@ -59,12 +60,13 @@ public final class RestServer implements AutoCloseable {
             @Override
             public void check(ServerSettings settings) throws IOException {
                 PortChecker.checkApiPort(settings);
+                var unused = CustomCertificate.load(settings.tlsOrDefault());
             }
 
             @Override
             public AutoCloseable serve(
                     RestService service,
-                    ReloadableKeyManager keyManager,
+                    X509ExtendedKeyManager keyManager,
                     X509ExtendedTrustManager trustManager,
                     ServerSettings settings) {
                 InetSocketAddress address = InetSocketAddress.createUnresolved(settings.bind(), settings.port());

@@ -3,6 +3,7 @@ package io.wgfabric.simulation.cluster;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.ClusterClientHello;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.manager.storage.OperatorCredentialFile;
@@ -72,6 +73,7 @@ final class RestRequestForwarder {
                 manager,
                 name -> HttpClient.newBuilder()
                         .sslContext(tls)
+                        .sslParameters(ClusterClientHello.parameters(tls))
                         .version(HttpClient.Version.HTTP_2)
                         .connectTimeout(CONNECT_TIMEOUT)
                         // The tasks never block, so running them inline is cheaper than waking another thread.
