@@ -4,7 +4,9 @@ import static io.wgfabric.cli.output.CountFormat.pluralize;
 import static java.util.Objects.requireNonNull;
 
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.PassphraseOptions;
+import io.wgfabric.core.backup.Backup;
 import io.wgfabric.manager.server.BackupRestorer;
 import io.wgfabric.manager.server.ManagerDependencies;
 import io.wgfabric.manager.storage.ServerSettings;
@@ -18,7 +20,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** Implements {@code fabric restore}, which creates a manager from a backup. */
@@ -40,8 +41,8 @@ final class RestoreBackupCommand implements Callable<Integer> {
     @Mixin
     private PassphraseOptions passphrase = new PassphraseOptions();
 
-    @Parameters(paramLabel = "FILE", description = "Backup file written by 'fabric backup'.")
-    private @Nullable Path file;
+    @Mixin
+    private InputFileOption input = new InputFileOption();
 
     @Option(
             names = "--backup-key",
@@ -62,7 +63,7 @@ final class RestoreBackupCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         CommandLine commandLine = requireNonNull(spec).commandLine();
-        BackupRestorer restore = BackupRestorer.verify(requireNonNull(file), backupKey, passphrase);
+        BackupRestorer restore = BackupRestorer.verify(input.file().read(Backup.MAX_BYTES), backupKey, passphrase);
         PrintWriter out = commandLine.getOut();
         BackupRestorer.BackupSummary contents = restore.summary();
         out.println("Backup verified: cluster " + contents.cluster() + ", epoch " + contents.epoch() + ", revision "

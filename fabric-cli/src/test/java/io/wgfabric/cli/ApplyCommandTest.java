@@ -20,6 +20,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig;
+import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.ApiRequests;
@@ -121,8 +122,8 @@ class ApplyCommandTest extends ClusterTestBase {
         assertEquals(NO_CHANGES, apply(first, 0, exported));
         assertEquals(after, view(first).revision());
         assertEquals(
-                DeclarativeClusterConfig.read(Path.of(writeConfig(example))),
-                DeclarativeClusterConfig.read(Path.of(writeConfig(exported))));
+                DeclarativeClusterConfig.read(new InputFile(Path.of(writeConfig(example)))),
+                DeclarativeClusterConfig.read(new InputFile(Path.of(writeConfig(exported)))));
         String grafanaFile = secretsDir(first).resolve("grafana.json").toString();
         assertExitCode(0, CapturedCliResult.execute("status", "--context", grafanaFile));
 

@@ -5,8 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.codec.Json;
+import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -30,6 +33,17 @@ public record CapturedCliResult(int exitCode, String out, String err) {
     /** Runs a CLI command with {@code --data} set to the given directory. */
     public static CapturedCliResult executeIn(Path dataDirectory, String... arguments) {
         return execute(concat(arguments, "--data", dataDirectory.toString()));
+    }
+
+    /** Runs a CLI command with a file as standard input, which the whole process shares. */
+    static synchronized CapturedCliResult executeWithInput(Path input, String... arguments) throws IOException {
+        InputStream original = System.in;
+        try (InputStream in = Files.newInputStream(input)) {
+            System.setIn(in);
+            return execute(arguments);
+        } finally {
+            System.setIn(original);
+        }
     }
 
     public static String[] concat(String[] first, String... more) {

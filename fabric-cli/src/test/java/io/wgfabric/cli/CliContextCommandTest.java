@@ -73,6 +73,13 @@ class CliContextCommandTest {
     }
 
     @Test
+    void addsContextFromStandardInput() throws Exception {
+        Path credential = Path.of(credentialFile("p1"));
+        assertExitCode(0, CapturedCliResult.executeWithInput(credential, "context", "add", "paris", "-f", "-"));
+        assertEquals(parisManager.self().id().text(), respondingManagerId());
+    }
+
+    @Test
     void commandsTargetCurrentContext() {
         runSuccessfully("context", "add", "berlin", "--file", credentialFile("b1"));
         assertTrue(runSuccessfully("context", "add", "paris", "--file", credentialFile("p1"))

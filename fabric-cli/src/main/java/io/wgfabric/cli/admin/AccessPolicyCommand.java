@@ -7,6 +7,8 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.cli.support.InputFile;
+import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.core.wire.ApiResponses.PolicyImpact;
 import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
@@ -15,13 +17,13 @@ import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
 import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.ManagerResponse;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
@@ -31,7 +33,7 @@ import tools.jackson.databind.JsonNode;
         name = "policy",
         description = "Manage the access policy (ACL). Without a policy, all traffic between nodes is allowed.",
         footer = {
-            "  fabric policy set policy.yaml",
+            "  fabric policy set -f policy.yaml",
             "  fabric policy explain web-1 db-1 tcp/5432",
         })
 @LazySubcommands({
@@ -43,10 +45,12 @@ import tools.jackson.databind.JsonNode;
     AccessPolicyCommand.RevertCommand.class
 })
 public final class AccessPolicyCommand {
-    private static final long MAX_BYTES = 64 << 10;
+    private static final int MAX_BYTES = 64 << 10;
+    private static final String FILE_FORMAT = "The file is YAML or JSON. See docs/reference/policy.md.";
 
-    private static AccessPolicy read(Path file) throws IOException {
-        AccessPolicy policy = YamlCodec.convert(YamlCodec.read(file, MAX_BYTES, "rules"), AccessPolicy.class, file);
+    private static AccessPolicy read(InputFile file) throws IOException {
+        JsonNode tree = YamlCodec.parse(file.read(MAX_BYTES), file.toString(), "rules");
+        AccessPolicy policy = YamlCodec.convert(tree, AccessPolicy.class, file.toString());
         policy.inputError().ifPresent(error -> {
             throw new IllegalArgumentException(file + ": " + error);
         });
@@ -63,15 +67,18 @@ public final class AccessPolicyCommand {
 
     @Command(
             name = "set",
-            description = "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
-            footer = "  fabric policy set policy.yaml")
+            description = {
+                "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
+                FILE_FORMAT
+            },
+            footer = "  fabric policy set -f policy.yaml")
     static final class SetCommand extends ReplaceCommand {
-        @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/reference/policy.md.")
-        private Path file = Path.of("");
+        @Mixin
+        private InputFileOption input = new InputFileOption();
 
         @Override
         protected void run() throws IOException {
-            AccessPolicy policy = read(file);
+            AccessPolicy policy = read(input.file());
             printer.print(
                     client.api().setPolicy(policy, mergeTenants),
                     effect -> "Applied the policy: " + formatSummary(effect));
@@ -93,15 +100,15 @@ public final class AccessPolicyCommand {
 
     @Command(
             name = "test",
-            description = "Run a policy's tests and show its impact without applying it.",
-            footer = "  fabric policy test policy.yaml")
+            description = {"Run a policy's tests and show its impact without applying it.", FILE_FORMAT},
+            footer = "  fabric policy test -f policy.yaml")
     static final class TestCommand extends AbstractApiCommand {
-        @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/reference/policy.md.")
-        private Path file = Path.of("");
+        @Mixin
+        private InputFileOption input = new InputFileOption();
 
         @Override
         protected void run() throws IOException {
-            AccessPolicy policy = read(file);
+            AccessPolicy policy = read(input.file());
             ManagerResponse<PolicyImpact> response = client.api().testPolicy(policy);
             List<String> failures = response.value().failures();
             String failureLines =

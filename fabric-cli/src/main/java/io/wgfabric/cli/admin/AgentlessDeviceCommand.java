@@ -15,6 +15,7 @@ import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.NodeNameCompleter;
 import io.wgfabric.core.storage.AtomicFiles;
@@ -333,18 +334,19 @@ public final class AgentlessDeviceCommand {
 
     @Command(
             name = "import",
-            description = "Migrate an existing WireGuard server into the cluster. Its clients are "
-                    + "added as agentless devices and keep their configuration files.",
-            footer = "  fabric device import /etc/wireguard/wg0.conf --gateway gw-1")
+            description = {
+                "Migrate an existing WireGuard server into the cluster. Its clients are "
+                        + "added as agentless devices and keep their configuration files.",
+                "The file is the wg-quick or wg-easy configuration of the server."
+            },
+            footer = "  fabric device import -f /etc/wireguard/wg0.conf --gateway gw-1")
     static final class ImportCommand extends AbstractApiCommand {
         private static final int MAX_BYTES = 4 << 20;
 
         private static final int BATCH_SIZE = 150;
 
-        @Parameters(
-                paramLabel = "FILE",
-                description = "wg-quick or wg-easy configuration file of the WireGuard server to import.")
-        private Path file = Path.of("");
+        @Mixin
+        private InputFileOption input = new InputFileOption();
 
         @Option(
                 names = "--gateway",
@@ -366,11 +368,8 @@ public final class AgentlessDeviceCommand {
 
         @Override
         protected void run() throws IOException {
-            if (!Files.isRegularFile(file) || Files.size(file) > MAX_BYTES) {
-                throw new IOException(file + " must be a regular file of at most 4 MiB");
-            }
             WgQuickServerConfig server =
-                    WgQuickServerConfig.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+                    WgQuickServerConfig.parse(new String(input.file().read(MAX_BYTES), StandardCharsets.UTF_8));
             int count = server.peers().size();
             ManagerResponse<GatewayList> response = importBatch(server, 0);
             for (int imported = BATCH_SIZE; imported < count; imported += BATCH_SIZE) {

@@ -11,6 +11,7 @@ import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.ApiResponses.SessionInfo;
 import io.wgfabric.core.wire.TokenInfo.CreateTokenResponse;
@@ -28,23 +29,24 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
 /** Implements {@code fabric apply}, which makes the cluster match a configuration file. */
 @Command(
         name = "apply",
-        description = "Apply a configuration file to the cluster. Shows a plan first and changes only what differs.",
+        description = {
+            "Apply a configuration file to the cluster. Shows a plan first and changes only what differs.",
+            "The file is YAML or JSON, as written by 'fabric export'."
+                    + " See docs/runbook/declarative-configuration.md."
+        },
         footer = {
-            "  fabric apply fabric.yaml --dry-run        show the plan without applying it",
-            "  fabric apply fabric.yaml --secrets new    write new secrets to ./new",
+            "  fabric apply -f fabric.yaml --dry-run        show the plan without applying it",
+            "  fabric apply -f fabric.yaml --secrets new    write new secrets to ./new",
+            "  fabric apply -f - < fabric.yaml              read standard input",
         })
 public final class ApplyCommand extends AbstractApiCommand {
-    @Parameters(
-            paramLabel = "FILE",
-            description = "Configuration file in YAML or JSON, as written by 'fabric export'."
-                    + " See docs/runbook/declarative-configuration.md.")
-    private Path file = Path.of("");
+    @Mixin
+    private InputFileOption input = new InputFileOption();
 
     @Option(names = "--dry-run", description = "Show the planned changes without applying them.")
     private boolean dryRun;
@@ -63,7 +65,7 @@ public final class ApplyCommand extends AbstractApiCommand {
 
     @Override
     protected void run() throws IOException {
-        DeclarativeClusterConfig desired = DeclarativeClusterConfig.read(file);
+        DeclarativeClusterConfig desired = DeclarativeClusterConfig.read(input.file());
         ConfigChangePlan plan = new ConfigChangePlan(new CurrentClusterConfig(client.api()), desired);
         List<ConfigChangePlan.Step> steps = plan.steps();
         List<String> lines = steps.stream().map(ConfigChangePlan.Step::text).toList();

@@ -4,6 +4,7 @@ import io.wgfabric.api.AuditEntry;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.core.AuditVerifier;
 import io.wgfabric.core.codec.Json;
@@ -86,7 +87,10 @@ public final class AuditCommand extends AbstractApiCommand {
                     "Verify the hash chain of the audit log to detect tampering, and report the first invalid entry.")
     private boolean verify;
 
-    @Option(names = "--file", paramLabel = "FILE", description = "With --verify: verify an exported audit log.")
+    @Option(
+            names = {"-f", "--file"},
+            paramLabel = "FILE",
+            description = "With --verify: verify an exported audit log, or '-' for standard input.")
     private @Nullable Path file;
 
     private long savedCursor;
@@ -123,7 +127,7 @@ public final class AuditCommand extends AbstractApiCommand {
         if (file == null) {
             reader.readToEnd(client.api(), line -> {});
         } else {
-            reader.readFile(file, line -> {});
+            reader.readFile(new InputFile(file), line -> {});
         }
         AuditVerifier verifier = reader.verifier();
         AuditEntry first = verifier.first();

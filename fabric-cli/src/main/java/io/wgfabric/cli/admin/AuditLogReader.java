@@ -2,14 +2,15 @@ package io.wgfabric.cli.admin;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.core.AuditVerifier;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.ApiResponses.AuditPage;
 import io.wgfabric.manager.client.FabricClient;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import tools.jackson.core.JacksonException;
 
@@ -52,8 +53,8 @@ final class AuditLogReader {
         } while (page.items().size() == PAGE_SIZE);
     }
 
-    void readFile(Path file, Consumer<ExportLine> handler) throws IOException {
-        try (BufferedReader in = Files.newBufferedReader(file)) {
+    void readFile(InputFile file, Consumer<ExportLine> handler) throws IOException {
+        try (BufferedReader in = new BufferedReader(new InputStreamReader(file.open(), StandardCharsets.UTF_8))) {
             long lineNumber = 0;
             for (String text = in.readLine(); text != null; text = in.readLine()) {
                 lineNumber++;

@@ -4,6 +4,7 @@ import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.CliContextStore;
+import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.manager.storage.OperatorCredentialFile;
 import java.io.IOException;
@@ -114,17 +115,18 @@ public final class CliContextCommand {
         private String name = "";
 
         @Option(
-                names = "--file",
+                names = {"-f", "--file"},
                 required = true,
                 paramLabel = "FILE",
                 description =
-                        "Credential file from 'fabric operator create --out', or the first manager's operator.json.")
+                        "Credential file from 'fabric operator create --out', or the first manager's operator.json."
+                                + " Use '-' for standard input.")
         private Path file = Path.of("operator.json");
 
         @Override
         public Integer call() throws IOException {
             CliContextStore contexts = CliContextStore.forCurrentUser();
-            contexts.add(name, file);
+            contexts.add(name, new InputFile(file));
             boolean isCurrent = contexts.current().filter(name::equals).isPresent();
             String hint = "; run 'fabric context use " + name + "' to switch to it.";
             println("Added context " + name + (isCurrent ? " and switched to it." : hint));

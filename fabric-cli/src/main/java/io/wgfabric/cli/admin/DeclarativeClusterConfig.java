@@ -14,10 +14,10 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
+import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -56,7 +56,7 @@ public record DeclarativeClusterConfig(
     /** The YAML value that turns off a cluster setting. An empty value is rejected as a likely mistake. */
     static final JsonNode NONE = StringNode.valueOf("none");
 
-    private static final long MAX_BYTES = 2 << 20;
+    private static final int MAX_BYTES = 2 << 20;
 
     public DeclarativeClusterConfig {
         if (reservations != null) {
@@ -174,8 +174,9 @@ public record DeclarativeClusterConfig(
     }
 
     /** Reads a configuration file. If it is invalid, throws IllegalArgumentException with the location of the error. */
-    public static DeclarativeClusterConfig read(Path file) throws IOException {
-        ObjectNode tree = YamlCodec.read(file, MAX_BYTES, "pools");
+    public static DeclarativeClusterConfig read(InputFile input) throws IOException {
+        String file = input.toString();
+        ObjectNode tree = YamlCodec.parse(input.read(MAX_BYTES), file, "pools");
         if (tree.has("policy") && !tree.get("policy").equals(NONE)) {
             AccessPolicy policy = YamlCodec.convert(tree.get("policy"), AccessPolicy.class, file);
             policy.inputError().ifPresent(problem -> {

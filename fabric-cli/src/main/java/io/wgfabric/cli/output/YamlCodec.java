@@ -1,9 +1,6 @@
 package io.wgfabric.cli.output;
 
 import io.wgfabric.core.codec.Json;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Map;
 import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
@@ -27,16 +24,12 @@ public final class YamlCodec {
 
     private YamlCodec() {}
 
-    /** Reads a mapping from a YAML or JSON file. Errors give their location, and may suggest {@code exampleKey}. */
-    public static ObjectNode read(Path file, long maxBytes, String exampleKey) throws IOException {
-        if (Files.size(file) > maxBytes) {
-            throw new IllegalArgumentException(file + " is larger than " + (maxBytes >> 10) + " KiB");
-        }
+    /** Parses a mapping in YAML or JSON. Errors give their location in {@code file}, and may suggest {@code exampleKey}. */
+    public static ObjectNode parse(byte[] text, String file, String exampleKey) {
         try {
             YAMLMapper mapper = YAMLMapper.builder()
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                     .build();
-            String text = Files.readString(file);
             if (!(mapper.readTree(text) instanceof ObjectNode mapping)) {
                 throw new IllegalArgumentException(
                         "the file must be a mapping with keys such as '" + exampleKey + ":'");
@@ -65,7 +58,7 @@ public final class YamlCodec {
     }
 
     /** Converts a parsed YAML tree to the given type. If it does not match, the exception gives the location. */
-    public static <T> T convert(JsonNode tree, Class<T> type, Path file) {
+    public static <T> T convert(JsonNode tree, Class<T> type, String file) {
         try {
             return Json.mapper().treeToValue(tree, type);
         } catch (JacksonException e) {

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * accessible only to their owner.
  */
 public final class CliContextStore {
+    private static final int MAX_CREDENTIAL_BYTES = 1 << 20;
     private static final String NAME_PATTERN = "[a-z0-9][a-z0-9._-]{0,63}";
     private static final String EXTENSION = ".json";
     private static final int MAX_CONTEXTS = 1_000;
@@ -87,13 +88,15 @@ public final class CliContextStore {
     /**
      * Saves a copy of a credential file under a name. This CLI context becomes the default if there is no default yet.
      */
-    public void add(String name, Path file) throws IOException {
+    public void add(String name, InputFile file) throws IOException {
         Path target = path(validateName(name));
         if (Files.exists(target)) {
             throw new IOException("context " + name
                     + " already exists; choose another name or run 'fabric context remove " + name + "'");
         }
-        OperatorCredentialFile operator = OperatorCredentialFile.read(file);
+        OperatorCredentialFile operator = file.isStandardInput()
+                ? OperatorCredentialFile.parse(file.read(MAX_CREDENTIAL_BYTES), file.toString())
+                : OperatorCredentialFile.read(file.path());
         AtomicFiles.createDirectory(directory);
         AtomicFiles.write(target, Json.mapper().writeValueAsBytes(operator));
         if (current().isEmpty()) {

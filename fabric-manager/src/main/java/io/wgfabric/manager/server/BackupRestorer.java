@@ -24,10 +24,6 @@ import io.wgfabric.manager.storage.SealingKeyFile;
 import io.wgfabric.manager.storage.ServerSettings;
 import io.wgfabric.raft.StoppedNodeRaftLog;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -65,9 +61,9 @@ public final class BackupRestorer {
      * @param keyFile the sealing key file of any manager of the cluster
      * @throws io.wgfabric.core.backup.BackupException if the backup is unusable
      */
-    public static BackupRestorer verify(Path file, @Nullable Path keyFile, PassphraseProvider passphrase)
+    public static BackupRestorer verify(byte[] contents, @Nullable Path keyFile, PassphraseProvider passphrase)
             throws IOException {
-        Backup backup = Backup.parse(read(file));
+        Backup backup = Backup.parse(contents);
         Backup.Header header = backup.header();
         if (keyFile == null) {
             throw new IOException("cannot decrypt the backup without its key (fingerprint " + header.sealedUnder()
@@ -78,20 +74,6 @@ public final class BackupRestorer {
         BackupRestorer restorer = new BackupRestorer(header, backup.open(new SecretCipher(key)), key);
         ClusterKeyring.open(OfflineStateLoader.viewOf(restorer.state), restorer.sealer);
         return restorer;
-    }
-
-    private static byte[] read(Path file) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(Backup.MAX_BYTES + 1);
-            if (bytes.length > Backup.MAX_BYTES) {
-                throw new IOException(file + " exceeds the maximum backup size of " + Backup.MAX_BYTES + " bytes");
-            }
-            return bytes;
-        } catch (NoSuchFileException e) {
-            throw new IOException("file not found: " + file, e);
-        } catch (AccessDeniedException e) {
-            throw new IOException("cannot read " + file + ": permission denied; run as its owner", e);
-        }
     }
 
     public BackupSummary summary() {

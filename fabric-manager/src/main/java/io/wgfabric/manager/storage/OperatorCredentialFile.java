@@ -90,7 +90,7 @@ public record OperatorCredentialFile(
 
     static OperatorCredentialFile read(Path file, SecretFileCipher cipher) throws IOException {
         try {
-            return Json.mapper().readValue(cipher.read(file), OperatorCredentialFile.class);
+            return parse(cipher.read(file), file.toString());
         } catch (NoSuchFileException e) {
             throw new IOException("operator credential file " + file + " not found; specify another with --context", e);
         } catch (AccessDeniedException e) {
@@ -98,8 +98,15 @@ public record OperatorCredentialFile(
                     "cannot read " + file + ": permission denied; run as the file's owner,"
                             + " or select another credential with --context",
                     e);
+        }
+    }
+
+    /** Parses an unencrypted credential file, or throws an exception that names {@code source}. */
+    public static OperatorCredentialFile parse(byte[] json, String source) throws IOException {
+        try {
+            return Json.mapper().readValue(json, OperatorCredentialFile.class);
         } catch (JacksonException e) {
-            throw new IOException(file + " is not a valid operator credential file", e);
+            throw new IOException(source + " is not a valid operator credential file", e);
         }
     }
 

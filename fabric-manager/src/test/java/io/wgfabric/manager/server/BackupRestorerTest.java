@@ -50,7 +50,8 @@ class BackupRestorerTest extends ClusterTestBase {
     }
 
     private BackupRestorer verifyBackup() throws IOException {
-        return BackupRestorer.verify(root.resolve("backup"), root.resolve("key"), PassphraseProvider.NONE);
+        return BackupRestorer.verify(
+                Files.readAllBytes(root.resolve("backup")), root.resolve("key"), PassphraseProvider.NONE);
     }
 
     private Revision restore(String name, ServerSettings settings) throws IOException {
@@ -195,7 +196,6 @@ class BackupRestorerTest extends ClusterTestBase {
         assertVerifyFails(IOException.class, "chmod 600", file, file);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         assertVerifyFails(IOException.class, "is not a sealing key file", file, file);
-        assertVerifyFails(IOException.class, "file not found", root.resolve("nothing"), key);
         Executable restoreOverOther = () -> restore("other", TestCluster.settings("m1"));
         assertOneLineFailure(IOException.class, "in use", restoreOverOther);
         other.close();
@@ -204,7 +204,8 @@ class BackupRestorerTest extends ClusterTestBase {
     }
 
     private static void assertVerifyFails(Class<? extends Exception> type, String text, Path file, @Nullable Path key) {
-        assertOneLineFailure(type, text, () -> BackupRestorer.verify(file, key, PassphraseProvider.NONE));
+        assertOneLineFailure(
+                type, text, () -> BackupRestorer.verify(Files.readAllBytes(file), key, PassphraseProvider.NONE));
     }
 
     @Test

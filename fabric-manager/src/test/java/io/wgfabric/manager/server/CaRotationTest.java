@@ -228,7 +228,7 @@ class CaRotationTest extends ClusterTestBase {
         ServerSettings settings = ManagerServer.settings(dataDirectory);
         server.close();
         TestPeer.deleteRecursively(dataDirectory);
-        BackupRestorer.verify(backup, key, PassphraseProvider.NONE)
+        BackupRestorer.verify(Files.readAllBytes(backup), key, PassphraseProvider.NONE)
                 .execute(cluster.dataDirectory(newName), settings, "root", "test", TestCluster.environment());
     }
 
