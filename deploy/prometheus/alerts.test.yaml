@@ -6,19 +6,61 @@ tests:
   - name: 'FabricManagerDown'
     interval: 1m
     input_series:
-      - series: 'up{instance="m1",job="fabric"}'
-        values: '1 0 0 0 1 1'
+      - series: 'up{instance="10.120.0.1:7443",job="fabric"}'
+        values: '1 1 0x30 1 1'
+      - series: 'fabric_manager_info{instance="10.120.0.1:7443",job="fabric",node="old-name"}'
+        values: '1 stale'
+      - series: 'fabric_manager_info{instance="10.120.0.1:7443",job="fabric",node="m1"}'
+        values: '_ 1 stale'
     alert_rule_test:
-      - eval_time: 3m
+      - eval_time: 30m
         alertname: FabricManagerDown
         exp_alerts:
-          - exp_labels: {job: fabric, instance: m1, severity: warning}
+          - exp_labels: {job: fabric, instance: '10.120.0.1:7443', node: m1, severity: warning}
             exp_annotations:
-              summary: 'Manager m1 is down'
-              runbook: 'docs/runbook/monitoring.md#manager-down'
-      - eval_time: 5m
+              summary: 'Cannot scrape manager m1 at 10.120.0.1:7443'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#manager-down'
+      - eval_time: 34m
         alertname: FabricManagerDown
         exp_alerts: []
+  - name: 'FabricManagerDown for a target that has never responded'
+    interval: 1m
+    input_series:
+      - series: 'up{instance="10.120.0.2:7443",job="fabric"}'
+        values: '0x3'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: FabricManagerDown
+        exp_alerts:
+          - exp_labels: {job: fabric, instance: '10.120.0.2:7443', severity: warning}
+            exp_annotations:
+              summary: 'Cannot scrape manager 10.120.0.2:7443'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#manager-down'
+  - name: 'FabricAllManagersDown'
+    interval: 1m
+    input_series:
+      - series: 'up{instance="m1",job="fabric"}'
+        values: '0x5 stale'
+      - series: 'up{instance="m2",job="fabric"}'
+        values: '1 0 0 0 1 1 stale'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: FabricAllManagersDown
+        exp_alerts:
+          - exp_labels: {job: fabric, severity: critical}
+            exp_annotations:
+              summary: 'Cannot scrape any manager, so no node is monitored'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#manager-down'
+      - eval_time: 5m
+        alertname: FabricAllManagersDown
+        exp_alerts: []
+      - eval_time: 8m
+        alertname: FabricAllManagersDown
+        exp_alerts:
+          - exp_labels: {job: fabric, severity: critical}
+            exp_annotations:
+              summary: 'Cannot scrape any manager, so no node is monitored'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#manager-down'
   - name: 'FabricNoLeader'
     interval: 1m
     input_series:
@@ -33,7 +75,7 @@ tests:
           - exp_labels: {job: fabric, severity: critical}
             exp_annotations:
               summary: 'The cluster has no leader: writes fail, but existing tunnels are unaffected'
-              runbook: 'docs/runbook/monitoring.md#no-leader'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#no-leader'
       - eval_time: 5m
         alertname: FabricNoLeader
         exp_alerts: []
@@ -51,7 +93,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
               summary: 'Manager m1 will lose quorum if one more manager fails'
-              runbook: 'docs/runbook/monitoring.md#manager-down'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#manager-down'
       - eval_time: 5m
         alertname: FabricQuorumAtRisk
         exp_alerts: []
@@ -67,7 +109,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Frequent leader elections: 4 in 10 minutes'
-              runbook: 'docs/runbook/monitoring.md#no-leader'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#no-leader'
       - eval_time: 16m
         alertname: FabricElections
         exp_alerts: []
@@ -89,7 +131,7 @@ tests:
           - exp_labels: {job: fabric, instance: m2, severity: warning}
             exp_annotations:
               summary: 'Manager m2 is 4900 Raft log entries behind'
-              runbook: 'docs/runbook/monitoring.md#replica-behind'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#replica-behind'
       - eval_time: 5m
         alertname: FabricReplicaBehind
         exp_alerts: []
@@ -109,7 +151,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Slow disk on m1: p90 Raft log write latency is 460ms'
-              runbook: 'docs/runbook/monitoring.md#slow-disk'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#slow-disk'
       - eval_time: 20m
         alertname: FabricSlowDisk
         exp_alerts: []
@@ -125,9 +167,132 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
               summary: 'Manager m1 cannot write a snapshot: its Raft log will grow until the disk is full'
-              runbook: 'docs/runbook/monitoring.md#snapshot-failed'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#snapshot-failed'
       - eval_time: 50m
         alertname: FabricSnapshotFailed
+        exp_alerts: []
+  - name: 'FabricInfrastructureNodeDown'
+    interval: 1m
+    input_series:
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="m3",functions="manager,hub"}'
+        values: '1 0 0 1'
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="hub-1",functions="hub"}'
+        values: '1 0 0 1'
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="gw-1",functions="hub,gateway"}'
+        values: '1 0 0 1'
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="r1",functions="subnet-router"}'
+        values: '1 0 0 1'
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="exit-1",functions="exit-node"}'
+        values: '1 0 0 1'
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="web-1",functions="peer"}'
+        values: '0x3'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: FabricInfrastructureNodeDown
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: FabricInfrastructureNodeDown
+        exp_alerts:
+          - exp_labels: {job: fabric, node: m3, functions: 'manager,hub', severity: critical}
+            exp_annotations:
+              summary: 'Node m3 (manager,hub) is down'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
+          - exp_labels: {job: fabric, node: hub-1, functions: hub, severity: critical}
+            exp_annotations:
+              summary: 'Node hub-1 (hub) is down'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
+          - exp_labels: {job: fabric, node: gw-1, functions: 'hub,gateway', severity: critical}
+            exp_annotations:
+              summary: 'Node gw-1 (hub,gateway) is down'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
+          - exp_labels: {job: fabric, node: r1, functions: subnet-router, severity: critical}
+            exp_annotations:
+              summary: 'Node r1 (subnet-router) is down'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
+          - exp_labels: {job: fabric, node: exit-1, functions: exit-node, severity: critical}
+            exp_annotations:
+              summary: 'Node exit-1 (exit-node) is down'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
+      - eval_time: 3m
+        alertname: FabricInfrastructureNodeDown
+        exp_alerts: []
+  - name: 'FabricInfrastructureNodeDown fires once, and keeps firing while managers restart'
+    interval: 1m
+    input_series:
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="r1",functions="subnet-router"}'
+        values: '0 0 stale 0'
+      - series: 'fabric_node_up{instance="m2",job="fabric",node="r1",functions="subnet-router"}'
+        values: '0 0 0 stale'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: FabricInfrastructureNodeDown
+        exp_alerts:
+          - exp_labels: {job: fabric, node: r1, functions: subnet-router, severity: critical}
+            exp_annotations:
+              summary: 'Node r1 (subnet-router) is down'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
+      - eval_time: 3m
+        alertname: FabricInfrastructureNodeDown
+        exp_alerts:
+          - exp_labels: {job: fabric, node: r1, functions: subnet-router, severity: critical}
+            exp_annotations:
+              summary: 'Node r1 (subnet-router) is down'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
+  - name: 'FabricInfrastructureNodeDown needs all managers to agree'
+    interval: 1m
+    input_series:
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="r1",functions="subnet-router"}'
+        values: '0x3'
+      - series: 'fabric_node_up{instance="m2",job="fabric",node="r1",functions="subnet-router"}'
+        values: '1x3'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: FabricInfrastructureNodeDown
+        exp_alerts: []
+  - name: 'FabricInfrastructureNodeDown ignores a manager without a leader, unless no manager has one'
+    interval: 1m
+    input_series:
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="r1",functions="subnet-router"}'
+        values: '0x6'
+      - series: 'fabric_raft_leader_known{instance="m1",job="fabric"}'
+        values: '0x6'
+      - series: 'fabric_raft_leader_known{instance="m2",job="fabric"}'
+        values: '1x3 stale'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: FabricInfrastructureNodeDown
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: FabricInfrastructureNodeDown
+        exp_alerts:
+          - exp_labels: {job: fabric, node: r1, functions: subnet-router, severity: critical}
+            exp_annotations:
+              summary: 'Node r1 (subnet-router) is down'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
+  - name: 'FabricNodeDown'
+    interval: 1m
+    input_series:
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="web-1",functions="peer"}'
+        values: '1 0x6 1'
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="web-2",functions="peer"}'
+        values: '0x8'
+      - series: 'fabric_node_condition{instance="m1",job="fabric",node="web-2",condition="tunnel_down"}'
+        values: '1x8'
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="r1",functions="subnet-router"}'
+        values: '0x8'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: FabricNodeDown
+        exp_alerts: []
+      - eval_time: 7m
+        alertname: FabricNodeDown
+        exp_alerts:
+          - exp_labels: {job: fabric, node: web-1, functions: peer, severity: warning}
+            exp_annotations:
+              summary: 'Node web-1 is down'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
+      - eval_time: 8m
+        alertname: FabricNodeDown
         exp_alerts: []
   - name: 'FabricNodesOffline'
     interval: 1m
@@ -136,6 +301,8 @@ tests:
         values: '0 20x6 0x6'
       - series: 'fabric_nodes{instance="m1",job="fabric",status="online"}'
         values: '100 80x6 100x6'
+      - series: 'fabric_nodes{instance="isolated",job="fabric",status="offline"}'
+        values: '100x13'
     alert_rule_test:
       - eval_time: 7m
         alertname: FabricNodesOffline
@@ -143,73 +310,135 @@ tests:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
               summary: '20% of the nodes are offline'
-              runbook: 'docs/runbook/monitoring.md#nodes-offline'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
       - eval_time: 9m
         alertname: FabricNodesOffline
         exp_alerts: []
   - name: 'FabricTunnelDown'
     interval: 1m
     input_series:
-      - series: 'fabric_nodes_tunnel_down{instance="m1",job="fabric"}'
-        values: '0 2x6 0x6'
+      - series: 'fabric_node_condition{instance="m1",job="fabric",node="web-1",condition="tunnel_down"}'
+        values: '0 1x6 0'
+      - series: 'fabric_node_condition{instance="m2",job="fabric",node="web-1",condition="tunnel_down"}'
+        values: '0x8'
     alert_rule_test:
       - eval_time: 7m
         alertname: FabricTunnelDown
         exp_alerts:
-          - exp_labels: {job: fabric, severity: warning}
+          - exp_labels: {job: fabric, node: web-1, severity: warning}
             exp_annotations:
-              summary: '2 nodes are running but cannot pass traffic'
-              runbook: 'docs/runbook/monitoring.md#nodes-offline'
-      - eval_time: 9m
+              summary: 'Node web-1 is running but cannot pass traffic'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
+      - eval_time: 8m
         alertname: FabricTunnelDown
+        exp_alerts: []
+  - name: 'FabricSubnetUnreachable'
+    interval: 1m
+    input_series:
+      - series: 'fabric_node_condition{instance="m1",job="fabric",node="web-1",condition="subnet_unreachable"}'
+        values: '0 1x6 0'
+      - series: 'fabric_node_condition{instance="m2",job="fabric",node="web-1",condition="subnet_unreachable"}'
+        values: '0x8'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FabricSubnetUnreachable
+        exp_alerts:
+          - exp_labels: {job: fabric, node: web-1, severity: warning}
+            exp_annotations:
+              summary: 'Subnet router web-1 has lost the link to its subnet'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
+      - eval_time: 8m
+        alertname: FabricSubnetUnreachable
         exp_alerts: []
   - name: 'FabricNodesUnfiltered'
     interval: 1m
     input_series:
-      - series: 'fabric_nodes_unfiltered{instance="m1",job="fabric"}'
-        values: '0 2x6 0x6'
+      - series: 'fabric_node_condition{instance="m1",job="fabric",node="web-1",condition="unfiltered"}'
+        values: '0 1x6 0'
+      - series: 'fabric_node_condition{instance="m2",job="fabric",node="web-1",condition="unfiltered"}'
+        values: '0x8'
     alert_rule_test:
       - eval_time: 7m
         alertname: FabricNodesUnfiltered
         exp_alerts:
-          - exp_labels: {job: fabric, severity: warning}
+          - exp_labels: {job: fabric, node: web-1, severity: warning}
             exp_annotations:
-              summary: '2 nodes cannot enforce the access policy'
-              runbook: 'docs/runbook/monitoring.md#access-policy-not-enforced'
-      - eval_time: 9m
+              summary: 'Node web-1 cannot enforce the access policy'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#access-policy-not-enforced'
+      - eval_time: 8m
         alertname: FabricNodesUnfiltered
         exp_alerts: []
   - name: 'FabricNetmapRejected'
     interval: 1m
     input_series:
-      - series: 'fabric_netmap_rejections_total{instance="m1",job="fabric"}'
-        values: '0 0 1 1x20'
+      - series: 'fabric_node_condition{instance="m1",job="fabric",node="web-1",condition="netmap_rejected"}'
+        values: '0 1x6 0'
+      - series: 'fabric_node_condition{instance="m2",job="fabric",node="web-1",condition="netmap_rejected"}'
+        values: '0x8'
     alert_rule_test:
-      - eval_time: 3m
+      - eval_time: 7m
         alertname: FabricNetmapRejected
         exp_alerts:
-          - exp_labels: {job: fabric, instance: m1, severity: critical}
+          - exp_labels: {job: fabric, node: web-1, severity: critical}
             exp_annotations:
-              summary: 'Nodes are rejecting netmaps (reported by m1)'
-              runbook: 'docs/runbook/monitoring.md#netmap-rejected-or-out-of-date'
-      - eval_time: 14m
+              summary: 'Node web-1 rejected a netmap'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#netmap-rejected-or-out-of-date'
+      - eval_time: 8m
         alertname: FabricNetmapRejected
         exp_alerts: []
   - name: 'FabricNetmapDrift'
     interval: 1m
     input_series:
-      - series: 'fabric_netmap_drifts_total{instance="m1",job="fabric"}'
-        values: '0 0 1 1x20'
+      - series: 'fabric_node_condition{instance="m1",job="fabric",node="web-1",condition="netmap_drift"}'
+        values: '0 1x6 0'
+      - series: 'fabric_node_condition{instance="m2",job="fabric",node="web-1",condition="netmap_drift"}'
+        values: '0x8'
     alert_rule_test:
-      - eval_time: 3m
+      - eval_time: 7m
         alertname: FabricNetmapDrift
         exp_alerts:
-          - exp_labels: {job: fabric, instance: m1, severity: critical}
+          - exp_labels: {job: fabric, node: web-1, severity: critical}
             exp_annotations:
-              summary: 'Netmap drift: nodes have a configuration that differs from the cluster state'
-              runbook: 'docs/runbook/monitoring.md#netmap-rejected-or-out-of-date'
-      - eval_time: 14m
+              summary: 'The netmap of node web-1 differs from the cluster state'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#netmap-rejected-or-out-of-date'
+      - eval_time: 8m
         alertname: FabricNetmapDrift
+        exp_alerts: []
+  - name: 'FabricKeyRotationSlow'
+    interval: 1m
+    input_series:
+      - series: 'fabric_node_condition{instance="m1",job="fabric",node="web-1",condition="key_rotating"}'
+        values: '0 1x6 0'
+      - series: 'fabric_node_condition{instance="m2",job="fabric",node="web-1",condition="key_rotating"}'
+        values: '0x8'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FabricKeyRotationSlow
+        exp_alerts:
+          - exp_labels: {job: fabric, node: web-1, severity: warning}
+            exp_annotations:
+              summary: 'The key rotation of node web-1 is taking more than 3 minutes'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#key-rotation-slow-or-aborted'
+      - eval_time: 8m
+        alertname: FabricKeyRotationSlow
+        exp_alerts: []
+  - name: 'FabricKeyRotationAborted'
+    interval: 1m
+    input_series:
+      - series: 'fabric_key_rotation_seconds_count{instance="m1",job="fabric",outcome="aborted"}'
+        values: '0 0 1x40'
+      - series: 'fabric_key_rotation_seconds_count{instance="m1",job="fabric",outcome="completed"}'
+        values: '0+1x42'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: FabricKeyRotationAborted
+        exp_alerts:
+          - exp_labels: {job: fabric, severity: warning}
+            exp_annotations:
+              summary: 'A key rotation was aborted before the key was replaced'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#key-rotation-slow-or-aborted'
+      - eval_time: 35m
+        alertname: FabricKeyRotationAborted
         exp_alerts: []
   - name: 'FabricUnauthorizedReplication'
     interval: 1m
@@ -223,7 +452,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Manager m1 is dropping replication messages from an unauthorized sender'
-              runbook: 'docs/runbook/monitoring.md#rejected-requests'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#rejected-requests'
       - eval_time: 14m
         alertname: FabricUnauthorizedReplication
         exp_alerts: []
@@ -239,7 +468,7 @@ tests:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
               summary: '100 joins were rejected in 10 minutes'
-              runbook: 'docs/runbook/monitoring.md#rejected-requests'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#rejected-requests'
       - eval_time: 23m
         alertname: FabricJoinsRejected
         exp_alerts: []
@@ -255,7 +484,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Manager m1 is closing slow or excess connections'
-              runbook: 'docs/runbook/monitoring.md#rejected-requests'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#rejected-requests'
       - eval_time: 14m
         alertname: FabricConnectionsDropped
         exp_alerts: []
@@ -275,7 +504,7 @@ tests:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
               summary: 'Slow joins: p99 latency is 7.96s'
-              runbook: 'docs/runbook/monitoring.md#manager-overloaded'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#manager-overloaded'
       - eval_time: 20m
         alertname: FabricSlowJoins
         exp_alerts: []
@@ -288,6 +517,10 @@ tests:
         values: '100x22'
       - series: 'jvm_memory_max_bytes{instance="m1",job="fabric",area="heap",id="b"}'
         values: '-1x22'
+      - series: 'jvm_memory_used_bytes{instance="shop",job="other",area="heap"}'
+        values: '95x22'
+      - series: 'jvm_memory_max_bytes{instance="shop",job="other",area="heap"}'
+        values: '100x22'
     alert_rule_test:
       - eval_time: 13m
         alertname: FabricMemory
@@ -295,7 +528,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'The JVM heap of m1 is 95% full'
-              runbook: 'docs/runbook/monitoring.md#manager-overloaded'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#manager-overloaded'
       - eval_time: 16m
         alertname: FabricMemory
         exp_alerts: []
@@ -311,7 +544,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, reason: internal, severity: warning}
             exp_annotations:
               summary: 'Manager m1 failed a request with an internal error'
-              runbook: 'docs/runbook/monitoring.md#manager-overloaded'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#manager-overloaded'
       - eval_time: 14m
         alertname: FabricInternalErrors
         exp_alerts: []
@@ -327,7 +560,7 @@ tests:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'The clock of m1 is 1m 1s off from the other managers'
-              runbook: 'docs/runbook/monitoring.md#clock-skew'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#clock-skew'
       - eval_time: 8m
         alertname: FabricClockSkew
         exp_alerts: []
@@ -343,7 +576,7 @@ tests:
           - exp_labels: {job: fabric, severity: critical}
             exp_annotations:
               summary: 'Cluster time is 2d 0h 0m 0s ahead, so nothing expires'
-              runbook: 'docs/runbook/monitoring.md#clock-skew'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#clock-skew'
       - eval_time: 8m
         alertname: FabricStateTimeSkew
         exp_alerts: []

@@ -7,7 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
@@ -41,7 +44,8 @@ class DashboardQueriesTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** Matches a metric selector, including its labels, in an alert rule. */
-    private static final Pattern SELECTOR = Pattern.compile("\\b(?:up|(?:fabric|jvm)_[a-z_]+)\\b(?:\\{[^}]*})?");
+    private static final Pattern SELECTOR =
+            Pattern.compile("(?<!:)\\b(?:up|(?:fabric|jvm|node:fabric)_[a-z_:]+)\\b(?:\\{[^}]*})?");
 
     private final HttpClient http = HttpClient.newHttpClient();
 
@@ -53,17 +57,23 @@ class DashboardQueriesTest {
     /** Writes the shipped Prometheus configuration, adapted to the test's addresses, files and intervals. */
     private Path writeConfig(BrowserTestCluster fixture) throws IOException {
         JsonNode viewer = Json.mapper().readTree(Files.readAllBytes(fixture.createOperator(AccessLevel.VIEWER)));
-        Path credential = Files.writeString(
-                root.resolve("credential"), viewer.path("credential").asString());
+        Files.writeString(
+                root.resolve("fabric.credential"), viewer.path("credential").asString());
         String targets = fixture.managers.stream()
                 .map(manager -> "'127.0.0.1:" + manager.settings().port() + "'")
                 .collect(Collectors.joining(", "));
-        String shipped = Files.readString(DEPLOY.resolve("prometheus/prometheus.yaml"));
-        String adapted = "global: {scrape_interval: 2s, evaluation_interval: 1s}\n"
-                + shipped.replaceFirst("targets: \\[.*]", "targets: [" + targets + "]")
-                        .replace("/etc/prometheus/fabric.credential", credential.toString());
-        assertTrue(adapted.contains(targets) && adapted.contains(credential.toString()), adapted);
-        Files.copy(DEPLOY.resolve("prometheus/alerts.yaml"), root.resolve("alerts.yaml"));
+        Path data = root.resolve("managers")
+                .resolve(fixture.managers.get(0).settings().name());
+        Files.writeString(
+                root.resolve("fabric-ca.pem"),
+                CapturedCliResult.executeIn(data, "ca", "export").out());
+        String adapted = Files.readString(DEPLOY.resolve("prometheus/prometheus.yaml"))
+                .replaceFirst("targets: \\[.*]", "targets: [" + targets + "]")
+                .replace("scrape_interval: 15s", "scrape_interval: 2s")
+                .replace("/etc/prometheus", root.toString());
+        assertTrue(adapted.contains(targets), adapted);
+        String rules = Files.readString(DEPLOY.resolve("prometheus/alerts.yaml"));
+        Files.writeString(root.resolve("alerts.yaml"), rules.replace("interval: 30s", "interval: 1s"));
         return Files.writeString(root.resolve("prometheus.yaml"), adapted);
     }
 
@@ -107,7 +117,11 @@ class DashboardQueriesTest {
         for (JsonNode panel : dashboard.path("panels")) {
             for (JsonNode target : panel.path("targets")) {
                 String query = target.path("expr").asString("");
-                queries.add(query.replace("$job", "fabric").replace("$__rate_interval", "10s"));
+                // Some panels filter out healthy nodes, and simulated nodes cannot complete a key rotation.
+                queries.add(query.replace("$job", "fabric")
+                        .replace("$__rate_interval", "10s")
+                        .replace(" > 0", "")
+                        .replace("completed", "aborted"));
             }
         }
         assertTrue(queries.size() > 20 && queries.stream().noneMatch(query -> query.contains("$")), queries.toString());
@@ -116,15 +130,18 @@ class DashboardQueriesTest {
 
     private static Set<String> alertSelectors() throws IOException {
         return SELECTOR.matcher(Files.readString(DEPLOY.resolve("prometheus/alerts.yaml"))
-                        .replaceAll("(?m)^ *(?:#|summary:|runbook:).*$", ""))
+                        .replaceAll("(?m)^ *(?:#|summary:|runbook_url:).*$", ""))
                 .results()
                 .map(match -> match.group())
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Triggers two otherwise rare events: a successful join and a rejected join. */
-    private static void triggerJoinEvents(BrowserTestCluster fixture, String token, int round) throws IOException {
-        fixture.nodes.join("web-" + round, token);
+    /** Triggers otherwise rare events: a join, a key rotation, a departure and a rejected join. */
+    private static void triggerEvents(BrowserTestCluster fixture, String token, int round) throws IOException {
+        NodeId node = fixture.nodes.join("web-" + round, token);
+        TestCluster.submit(fixture.managers.get(0), new Command.RotateNodeKey(node));
+        TestCluster.submit(fixture.managers.get(0), new Command.RemoveNode(node, "test"));
+        fixture.nodes.stopHeartbeats("web-" + round);
         try {
             fixture.nodes.join("nobody-" + round, token.substring(0, token.length() - 4) + "AAAA");
         } catch (ControlPlaneException e) {
@@ -156,7 +173,7 @@ class DashboardQueriesTest {
             int round = 0;
             long deadline = System.nanoTime() + TIMEOUT.toNanos();
             while (!pending.isEmpty() && System.nanoTime() < deadline) {
-                triggerJoinEvents(fixture, token, round++);
+                triggerEvents(fixture, token, round++);
                 for (String query : List.copyOf(pending)) {
                     if (hasData(query)) {
                         pending.remove(query);

@@ -28,6 +28,9 @@ public final class OutdatedNetmapDetector {
     /** The delay before a node's outdated or wrong netmap is reported. It is three heartbeat intervals. */
     public static final Duration GRACE_PERIOD = NodePresenceTracker.HEARTBEAT_INTERVAL.multipliedBy(3);
 
+    /** How long a rejected netmap counts as recent. */
+    public static final Duration REJECTION_WINDOW = Duration.ofMinutes(10);
+
     private static final Logger LOGGER = System.getLogger(OutdatedNetmapDetector.class.getName());
 
     /** The origin of a heartbeat. {@code direct} is false if another manager relayed the heartbeat. */
@@ -61,6 +64,7 @@ public final class OutdatedNetmapDetector {
 
     private final Map<ReportSource, Mismatch> mismatches = new ConcurrentHashMap<>();
     private final Map<NodeId, Long> rejectionTotals = new ConcurrentHashMap<>();
+    private final Map<NodeId, Instant> lastRejections = new ConcurrentHashMap<>();
     private final LongAdder driftCount = new LongAdder();
     private final LongAdder rejectedCount = new LongAdder();
 
@@ -89,7 +93,7 @@ public final class OutdatedNetmapDetector {
         StateVersion expected = history.expectedVersion(published.stateVersion(), now);
         ReportSource source = new ReportSource(node, direct);
         if (direct) {
-            count(node, heartbeat.refused());
+            count(node, heartbeat.refused(), now);
         }
         Bytes digest = heartbeat.digest();
         if (digest == null) {
@@ -133,13 +137,16 @@ public final class OutdatedNetmapDetector {
         }
     }
 
-    private void count(NodeId node, @Nullable Long total) {
+    private void count(NodeId node, @Nullable Long total, Instant now) {
         if (total == null) {
             return;
         }
         Long previous = rejectionTotals.put(node, total);
         long increase = previous == null || total < previous ? total : total - previous;
         rejectedCount.add(increase);
+        if (increase > 0) {
+            lastRejections.put(node, now);
+        }
         if (increase > 0 && (previous == null || previous == 0 || total < previous)) {
             String message =
                     "Node {0} rejected {1} invalid configuration updates; check its agent log for signs of tampering";
@@ -168,7 +175,14 @@ public final class OutdatedNetmapDetector {
         return rejectedCount.sum();
     }
 
+    /** Returns whether a node has reported a rejected netmap to this manager within {@link #REJECTION_WINDOW}. */
+    public boolean hasRejectedRecently(NodeId node, Instant now) {
+        Instant last = lastRejections.get(node);
+        return last != null && last.plus(REJECTION_WINDOW).isAfter(now);
+    }
+
     public void retain(Predicate<NodeId> isMember) {
+        lastRejections.keySet().removeIf(node -> !isMember.test(node));
         mismatches.keySet().removeIf(source -> !isMember.test(source.node()));
         rejectionTotals.keySet().removeIf(node -> !isMember.test(node));
         spokeHistories.keySet().removeIf(node -> !isMember.test(node));

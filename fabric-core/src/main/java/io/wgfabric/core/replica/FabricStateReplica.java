@@ -82,6 +82,7 @@ public final class FabricStateReplica implements Fabric {
     private final ConsistencyGuard consistency;
     private final int supportedLevel;
     private final List<Consumer<FabricStateView>> watchers = new CopyOnWriteArrayList<>();
+    private final List<Consumer<StateTransition>> transitionListeners = new CopyOnWriteArrayList<>();
     private final ScheduledExecutorService notifier;
     private final ThreadPoolExecutor workers;
     private final BatchingExecutor batchingExecutor;
@@ -436,6 +437,16 @@ public final class FabricStateReplica implements Fabric {
         return () -> watchers.remove(listener);
     }
 
+    /**
+     * Calls the listener once for each accepted command that this replica applies from now on, in log order. Retries
+     * and commands that arrive as part of a snapshot are not reported. The listener runs on a log thread and must not
+     * block.
+     */
+    public Subscription onTransition(Consumer<StateTransition> listener) {
+        transitionListeners.add(listener);
+        return () -> transitionListeners.remove(listener);
+    }
+
     @Override
     public void close() {
         stopReason.complete("fabric is closed");
@@ -458,17 +469,20 @@ public final class FabricStateReplica implements Fabric {
             notifier.execute(() -> {
                 notifying.set(false);
                 wakeChangeWaiters();
-                FabricStateView view = view();
-                for (Consumer<FabricStateView> watcher : watchers) {
-                    try {
-                        watcher.accept(view);
-                    } catch (RuntimeException e) {
-                        String message = "A listener for cluster state changes threw an exception;"
-                                + " the other listeners are still notified";
-                        LOGGER.log(Level.WARNING, message, e);
-                    }
-                }
+                notifyEach(watchers, view());
             });
+        }
+    }
+
+    private static <T> void notifyEach(List<Consumer<T>> listeners, T value) {
+        for (Consumer<T> listener : listeners) {
+            try {
+                listener.accept(value);
+            } catch (RuntimeException e) {
+                String message = "A listener for cluster state changes threw an exception;"
+                        + " the other listeners are still notified";
+                LOGGER.log(Level.WARNING, message, e);
+            }
         }
     }
 
@@ -476,8 +490,14 @@ public final class FabricStateReplica implements Fabric {
     private final class StateApplier implements ReplicatedStateMachine {
         @Override
         public byte[] apply(long index, byte[] command) {
+            FabricStateView before = view();
             FabricStateMachine.ApplyResult result = OfflineStateLoader.applyCommand(state, command);
             install(result.state());
+            // A retry returns the original outcome without creating a revision.
+            if (result.outcome() instanceof CommandOutcome.Accepted accepted
+                    && !state.revision().equals(before.revision())) {
+                notifyEach(transitionListeners, new StateTransition(before, view(), accepted.events()));
+            }
             return StateCodec.encode(result.outcome());
         }
 

@@ -13,8 +13,12 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Fabric;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.presence.OutdatedNetmapDetector;
+import io.wgfabric.manager.metrics.NodeHealthCollector;
+import io.wgfabric.manager.metrics.NodeLifecycleMetrics;
+import io.wgfabric.manager.metrics.RaftLogMetrics;
 import io.wgfabric.manager.relay.Relay;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.time.Duration;
@@ -29,7 +33,7 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** The Prometheus metrics of a manager. No label value is controlled by callers. Thread-safe. */
+/** The Prometheus metrics of a manager. The number of series is bounded, whatever callers send. Thread-safe. */
 final class ManagerMetrics implements AutoCloseable {
     private static final Duration[] BUCKETS = LongStream.of(10, 50, 200, 1_000, 5_000)
             .mapToObj(Duration::ofMillis)
@@ -38,6 +42,7 @@ final class ManagerMetrics implements AutoCloseable {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
     private final RestApiDependencies context;
+    private final Fabric.Subscription transitions;
     private final Timer joinLatency;
     private final Timer fanOut;
     private final LongAdder acceptedJoins = new LongAdder();
@@ -181,6 +186,11 @@ final class ManagerMetrics implements AutoCloseable {
                         .register(registry);
             }
         }
+        // A manager starts its API after it has caught up, so it does not count the log entries that it replays.
+        transitions = context.fabric().onTransition(new NodeLifecycleMetrics(registry)::record);
+        registry.getPrometheusRegistry()
+                .register(new NodeHealthCollector(
+                        context.fabric()::view, context.presence(), context.drift(), context.self()));
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
         new ProcessorMetrics().bindTo(registry);
@@ -262,6 +272,7 @@ final class ManagerMetrics implements AutoCloseable {
 
     @Override
     public void close() {
+        transitions.close();
         gcMetrics.close();
         registry.close();
     }

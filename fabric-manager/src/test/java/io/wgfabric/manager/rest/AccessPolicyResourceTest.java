@@ -48,7 +48,9 @@ class AccessPolicyResourceTest extends ManagerTestBase {
                 List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.INTERNET), null)),
                 null)));
         assertTrue(unfiltered(admin).contains("nft is not installed"), unfiltered(admin));
-        assertTrue(manager.operatorClient().send("GET", "/metrics").body().contains("fabric_nodes_unfiltered 1.0"));
+        String metrics = admin.send("GET", "/metrics").body();
+        assertTrue(metrics.contains("fabric_nodes_unfiltered 1.0"));
+        assertTrue(metrics.contains("fabric_node_condition{condition=\"unfiltered\",node=\"web-1\"} 1.0"));
         String explanation = admin.send("GET", "/v1/policy/explain?from=web-2&to=web-1&port=tcp/22")
                 .body();
         assertTrue(explanation.contains("does not enforce the policy: nft is not installed"), explanation);

@@ -1,17 +1,21 @@
 package io.wgfabric.manager.rest;
 
 import static io.wgfabric.manager.rest.TestResponse.assertStatus;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.Heartbeat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -24,10 +28,12 @@ import tools.jackson.databind.JsonNode;
 class ManagerMetricsTest {
     static final Path DEPLOY = Path.of("..", "deploy");
     private static final Pattern METRIC_NAME = Pattern.compile("\\b(?:fabric|jvm|process)_[a-z_]+\\b");
-    private static final Pattern RUNBOOK_LINK = Pattern.compile("runbook: 'docs/runbook/monitoring\\.md#([a-z-]+)'");
+    private static final Pattern RUNBOOK_URL = Pattern.compile("runbook_url: '(.*)'");
 
-    /** Scrapes the manager's metrics. First sends a successful and a failed request to create their series. */
+    /** Scrapes the manager's metrics. First creates the series of a node, a successful request and a failed one. */
     static String scrape(TestManager manager) throws Exception {
+        Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
+        manager.context.presence().recordHeartbeat(manager.context.self(), heartbeat);
         TestRestClient operator = manager.operatorClient();
         assertStatus(200, operator.send("GET", "/v1/status"));
         assertStatus(404, operator.send("GET", "/v1/nodes/nobody"));
@@ -91,18 +97,29 @@ class ManagerMetricsTest {
     void everyAlertHasRunbookSectionAndTest() throws IOException {
         String alerts = Files.readString(DEPLOY.resolve("prometheus/alerts.yaml"));
         String alertTests = Files.readString(DEPLOY.resolve("prometheus/alerts.test.yaml"));
-        Set<String> headings = Files.readAllLines(Path.of("..", "docs", "runbook", "monitoring.md")).stream()
-                .filter(line -> line.startsWith("#"))
-                .map(ManagerMetricsTest::anchor)
-                .collect(Collectors.toSet());
-        Set<String> rules = findAll(Pattern.compile("- alert: (\\w+)"), 1, alerts);
-        Set<String> links = findAll(RUNBOOK_LINK, 1, alerts);
-        assertEquals(
-                rules.size(), RUNBOOK_LINK.matcher(alerts).results().count(), "every alert must have a runbook link");
-        assertTrue(headings.containsAll(links), () -> "runbook headings not found: " + difference(links, headings));
+        Map<String, String> sections = runbookSections();
+        List<String> rules = Stream.of(alerts.split("- alert: ", -1)).skip(1).toList();
+        assertFalse(rules.isEmpty());
         for (String rule : rules) {
-            assertTrue(alertTests.contains("- name: '" + rule + "'"), rule + " has no test in alerts.test.yaml");
+            String name = rule.substring(0, rule.indexOf('\n'));
+            Matcher url = RUNBOOK_URL.matcher(rule);
+            assertTrue(url.find(), name + " has no runbook_url");
+            assertTrue(
+                    sections.getOrDefault(url.group(1), "").contains("`" + name + "`"),
+                    url.group(1) + " does not explain " + name);
+            assertTrue(alertTests.contains("- name: '" + name + "'"), name + " has no test in alerts.test.yaml");
         }
+    }
+
+    /** Returns the text of each runbook section by its URL in the repository that the POM names. */
+    private static Map<String, String> runbookSections() throws IOException {
+        String page = "docs/runbook/monitoring.md";
+        String repository =
+                Files.readString(Path.of("..", "pom.xml")).replaceFirst("(?s).*<scm.*?<url>(.*?)</url>.*", "$1");
+        return Stream.of(Files.readString(Path.of("..", page)).split("\n(?=#+ )", -1))
+                .collect(Collectors.toMap(
+                        text -> repository + "/blob/main/" + page + "#" + anchor(text.substring(0, text.indexOf('\n'))),
+                        text -> text));
     }
 
     /** Returns the anchor that GitHub generates for a heading. */

@@ -13,6 +13,7 @@ import io.wgfabric.manager.server.ManagerDependencies;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -59,13 +61,12 @@ final class GeneratedReferenceTest {
         try (manager) {
             ControlPlaneClient client = ManagerApiClientFactory.forDataDirectory(data);
             String openApi = prettyPrint(get(client, "/openapi.json"));
-            // The request histogram appears once a request has been recorded, which happens after its response.
-            String metrics = Stream.generate(() -> get(client, "/metrics"))
-                    .limit(20)
-                    .filter(text -> text.contains("fabric_http_requests_seconds_count"))
-                    .findFirst()
-                    .orElseThrow();
-
+            // Some series appear only after a request has been recorded, or after the manager's first heartbeat.
+            String metrics = Await.value(
+                    "all metrics to have series",
+                    () -> Optional.of(get(client, "/metrics"))
+                            .filter(text -> text.contains("fabric_http_requests_seconds_count")
+                                    && text.contains("fabric_node_up{")));
             assertCurrent(
                     Map.of(
                             REFERENCE.resolve("openapi.json"),

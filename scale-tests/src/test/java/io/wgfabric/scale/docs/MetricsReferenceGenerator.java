@@ -8,6 +8,7 @@ import io.wgfabric.agent.metrics.TrafficCounter;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.manager.metrics.NodeHealthCollector;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -36,12 +37,19 @@ final class MetricsReferenceGenerator {
                 Each manager serves these metrics at `/metrics` on its API port, together with Micrometer's standard `jvm_*`,
                 `process_*` and `system_*` metrics. A histogram consists of `_bucket`, `_count` and `_sum` series, and a `_max`
                 gauge with the largest recent value.
+
+                Every manager records the joins, departures and key rotations of the whole cluster while it is running. Aggregate
+                managers with `max`, not `sum`: `max by (role) (increase(fabric_node_joins_total[1h]))`.
+
+                Metrics with a `node` label cover at most %d active nodes, starting with those that are offline or have a condition.
+                They exclude devices, and ephemeral peers that have no other function and no condition. Only a subnet router with a
+                standby reports `subnet_unreachable`.
                 %s
                 ## Agent metrics
 
                 An agent that runs with `--metrics-file` writes these metrics to that file. A timestamp is absent until its event
                 has occurred.
-                %s""".formatted(table(managerMetrics), table(agentMetrics()));
+                %s""".formatted(NodeHealthCollector.MAX_NODES, table(managerMetrics), table(agentMetrics()));
     }
 
     /** Returns the metrics of an agent for which every optional value is present. */

@@ -1,4 +1,4 @@
-package io.wgfabric.manager.rest;
+package io.wgfabric.manager.metrics;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 
 /** Records Prometheus metrics for Raft log latencies, which are dominated by disk I/O. */
-final class RaftLogMetrics implements RaftLogMetricsListener {
+public final class RaftLogMetrics implements RaftLogMetricsListener {
     /** The latency histogram buckets. A leader sends a heartbeat every 60 ms, so 100 ms is slow for one write. */
     private static final Duration[] BUCKETS = LongStream.of(1, 5, 20, 100, 500, 2_000)
             .mapToObj(Duration::ofMillis)
@@ -21,7 +21,7 @@ final class RaftLogMetrics implements RaftLogMetricsListener {
     private final Counter snapshotFailures;
     private final Timer commits;
 
-    RaftLogMetrics(MeterRegistry registry) {
+    public RaftLogMetrics(MeterRegistry registry) {
         entries = Counter.builder("fabric.raft.entries.written")
                 .description("Number of Raft log entries written to this manager's disk")
                 .register(registry);
