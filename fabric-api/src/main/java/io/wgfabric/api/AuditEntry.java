@@ -12,9 +12,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param number the position in the log, starting at 1
  * @param revision the revision at which the command was applied
+ * @param time when the command was applied, in cluster time
+ * @param actor the caller that submitted the command
+ * @param request the command's idempotency key
  * @param action the command name, such as {@code create-token}
  * @param subject the object of the command, such as a node or token ID
- * @param outcome {@code accepted}, or the {@link CommandRejection.Reason#slug} of the rejection
+ * @param outcome {@code accepted}, or the last segment of the rejection's problem type, such as {@code name-taken}
  * @param detail a human-readable line; never contains a secret
  * @param manager the Raft member ID of the manager that proposed the command, verified by the leader; null below
  *     feature level 4

@@ -3,6 +3,7 @@ package io.wgfabric.api;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TextOf;
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
 import java.time.Instant;
@@ -11,19 +12,24 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameters of a new join token. Applications pass them directly or as the body of {@code POST /v1/tokens}. Only
- * the role is required.
+ * The parameters of a new join token. Only the role is required.
  *
- * @param role {@code peer} or {@code mgmt}
- * @param ttlSeconds the token's lifetime; defaults to one hour
+ * <p>Applications pass them directly or as the body of {@code POST /v1/tokens}.
+ *
+ * @param role the role of the nodes that join; only an admin or a manager can admit managers
+ * @param ttlSeconds the token's lifetime, at most {@link ClusterLimits#MAX_TOKEN_TTL}; defaults to one hour
  * @param uses the maximum number of joins, or 0 for unlimited; defaults to 1
+ * @param tags at most {@link ClusterLimits#MAX_TAGS} tags that each joining node gets
+ * @param address a fixed overlay address for the single node that joins; null to allocate one from the pools
+ * @param ephemeral whether joining nodes are removed automatically after they go offline
  * @param notBefore when the token becomes valid, in ISO 8601; defaults to now
  * @param needsApproval whether joining nodes await an operator's approval
- * @param graceSeconds how long ephemeral nodes may be offline before they are removed
+ * @param graceSeconds how long ephemeral nodes may be offline before they are removed; defaults to
+ *     {@link ClusterLimits#DEFAULT_EPHEMERAL_GRACE}
  * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
  */
 public record CreateTokenRequest(
-        String role,
+        @TextOf(NodeRole.class) String role,
         @Nullable Long ttlSeconds,
         @Nullable Integer uses,
         @Nullable List<String> tags,

@@ -6,7 +6,9 @@ import java.util.stream.Collectors;
 
 /**
  * The unique name of a node within its cluster. It is a lower-case DNS label (RFC 1123 section 2.1) of at most 63
- * characters. The constructor throws {@link IllegalArgumentException} for any other text.
+ * characters.
+ *
+ * <p>The constructor throws {@link IllegalArgumentException} for any other text.
  */
 public record NodeName(String text) implements Comparable<NodeName> {
     private static final Pattern PATTERN = Pattern.compile("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?");

@@ -1,9 +1,7 @@
 package io.wgfabric.api.common;
 
-import java.util.Locale;
-
 /** The role of a node, or of the nodes that a join token admits. */
-public enum NodeRole {
+public enum NodeRole implements TextEnum {
     /** A manager, which replicates the state, serves the API and is part of the mesh. */
     MGMT,
     /** A peer, which runs only the agent. */
@@ -26,9 +24,5 @@ public enum NodeRole {
             }
         }
         throw new IllegalArgumentException("invalid role: must be 'peer', 'device' or 'manager'");
-    }
-
-    public String text() {
-        return name().toLowerCase(Locale.ROOT);
     }
 }

@@ -7,8 +7,9 @@ import java.util.Arrays;
 import java.util.regex.Pattern;
 
 /**
- * An IPv4 or IPv6 address, parsed only from a literal and never resolved through DNS. Immutable. IPv4 addresses sort
- * before IPv6 addresses, then by numeric value.
+ * An IPv4 or IPv6 address, parsed only from a literal and never resolved through DNS.
+ *
+ * <p>Immutable. IPv4 addresses sort before IPv6 addresses, then by numeric value.
  */
 public final class Address implements Comparable<Address> {
     private static final Pattern IPV4_PATTERN = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){3}");

@@ -3,6 +3,7 @@ package io.wgfabric.api.net;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +25,8 @@ public record AddressStatus(
         @Nullable TokenId token,
         @Nullable Instant usableFrom) {
 
-    public enum State {
+    /** The allocation state of an overlay address. */
+    public enum State implements TextEnum {
         /** The address is leased to a node. It may also be reserved. */
         LEASED,
         /** The address is reserved for a node name and not currently leased. */

@@ -1,6 +1,7 @@
 package io.wgfabric.api.net;
 
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TextEnum;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +13,18 @@ import org.jspecify.annotations.Nullable;
  * @param target an IP address, or the name of the node for which this record is an alias
  */
 public record DnsRecord(NodeName name, String target) {
+    /** The type of a DNS record. */
+    public enum Type implements TextEnum {
+        A,
+        AAAA,
+        CNAME;
+
+        @Override
+        public String text() {
+            return name();
+        }
+    }
+
     /**
      * Creates a custom DNS record.
      *
@@ -39,6 +52,6 @@ public record DnsRecord(NodeName name, String target) {
     /** Returns the record type: {@code A}, {@code AAAA} or {@code CNAME} (RFC 1035 section 3.2.2, RFC 3596). */
     public String type() {
         Address address = address();
-        return address == null ? "CNAME" : address.isV4() ? "A" : "AAAA";
+        return (address == null ? Type.CNAME : address.isV4() ? Type.A : Type.AAAA).text();
     }
 }

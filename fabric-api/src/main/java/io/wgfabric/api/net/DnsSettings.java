@@ -31,6 +31,7 @@ public record DnsSettings(
     /**
      * A private domain and the DNS servers to which nodes forward its queries.
      *
+     * @param domain the private domain in lower case, such as {@code corp.example}
      * @param servers at most three servers, in query order
      */
     public record Upstream(String domain, List<Endpoint> servers) {

@@ -5,7 +5,8 @@ import java.math.BigInteger;
 /**
  * The usage counts of an address pool.
  *
- * @param size the number of allocatable addresses
+ * @param pool the network from which addresses are allocated
+ * @param size the number of allocatable addresses, which can exceed 64 bits for IPv6
  * @param leased the number of addresses leased to nodes
  * @param reserved the number of addresses reserved for a node name, whether leased or not
  * @param resting the number of addresses that were released or are held for a token, including those whose cool-down

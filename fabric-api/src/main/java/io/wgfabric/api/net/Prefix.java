@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * An IP network in CIDR notation (RFC 4632 section 3.1), with all host bits zero. Immutable. Ordered by address, then
- * by length.
+ * An IP network in CIDR notation (RFC 4632 section 3.1), with all host bits zero.
+ *
+ * <p>Immutable. Ordered by address, then by length.
  */
 public record Prefix(Address address, int length) implements Comparable<Prefix> {
     private static final String INVALID_FORMAT =

@@ -1,37 +1,33 @@
 package io.wgfabric.api.node;
 
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TextEnum;
 import java.time.Instant;
 
 /**
- * An in-progress rotation of a node's WireGuard keys. A second (spare) interface avoids packet loss. The rotation
- * replaces the keys of both interfaces. All pairs normally use the main interface. The rotating node passes through
- * these phases:
+ * An in-progress rotation of a node's WireGuard keys. It replaces the keys of both interfaces. Tunnels normally use the
+ * main interface, and move to the spare one meanwhile to avoid packet loss.
  *
- * <ol>
- *   <li>{@link Phase#WAITING}: another rotation is in progress. All waiting rotations start as one batch.
- *   <li>{@link Phase#REKEY_SPARE}: the node generates and publishes a new key for its idle spare interface.
- *   <li>{@link Phase#READY}: the key is published, and the node waits for the rest of its batch.
- *   <li>{@link Phase#MOVE_OUT}: each of the node's pairs completes a handshake on the spare interface, then both ends
- *       switch to it.
- *   <li>{@link Phase#REKEY_MAIN}: all pairs have switched. The node generates and publishes a new key for its idle main
- *       interface.
- *   <li>{@link Phase#MOVE_BACK}: the main interface takes the new key, and each pair completes a handshake on it and
- *       switches back. This ends the rotation.
- * </ol>
- *
+ * @param phase the step that the rotation has reached
  * @param began when the rotation was requested
  * @param since the revision at which the current phase started; nodes that have converged on it have completed the
  *     phase
  */
 public record KeyRotation(Phase phase, Instant began, Revision since) {
 
-    public enum Phase {
+    /** The phases of a key rotation, in the order in which a node passes through them. */
+    public enum Phase implements TextEnum {
+        /** Another rotation is in progress. All waiting rotations start as one batch. */
         WAITING,
+        /** The node generates and publishes a new key for its idle spare interface. */
         REKEY_SPARE,
+        /** The key is published, and the node waits for the rest of its batch. */
         READY,
+        /** Each of the node's pairs completes a handshake on the spare interface, then both ends switch to it. */
         MOVE_OUT,
+        /** All pairs have switched. The node generates and publishes a new key for its idle main interface. */
         REKEY_MAIN,
+        /** The main interface takes the new key, and each pair completes a handshake on it and switches back. */
         MOVE_BACK
     }
 

@@ -122,6 +122,7 @@ public record Node(
         }
     }
 
+    /** The lifecycle state of a node, regardless of whether it is online. */
     public enum State {
         ACTIVE,
         /** The node has joined and awaits an operator's approval. It is in no netmap and receives none. */

@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
  * A node's WireGuard public keys. Each belongs to one interface; the spare interface carries traffic during key
  * rotation. An agent's two keys differ; a device has the same key in both slots.
  *
- * @param mainGeneration the PSK generation of the main key (see {@code PresharedKeyState}); null for no PSK
+ * @param main the key of the interface that normally carries traffic
+ * @param spare the key of the interface that carries traffic during key rotation
+ * @param mainGeneration the PSK generation of the main key; null for no PSK
  * @param spareGeneration the PSK generation of the spare key; null for no PSK
  */
 public record NodePublicKeys(

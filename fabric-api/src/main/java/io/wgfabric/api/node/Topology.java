@@ -1,18 +1,13 @@
 package io.wgfabric.api.node;
 
-import java.util.Locale;
+import io.wgfabric.api.common.TextEnum;
 
 /** The network topology, which determines which nodes have direct tunnels to each other. */
-public enum Topology {
+public enum Topology implements TextEnum {
     /** Full mesh: every node has a tunnel to every other node. */
     MESH,
     /** Hub and spoke: every node has a tunnel to each hub, and the hubs forward traffic between spokes. */
     HUB;
-
-    /** Returns the lower-case name, as accepted by {@link #parse}. */
-    public String text() {
-        return name().toLowerCase(Locale.ROOT);
-    }
 
     /**
      * Parses {@code mesh} or {@code hub}.

@@ -1,9 +1,9 @@
 package io.wgfabric.api.node;
 
-import java.util.Locale;
+import io.wgfabric.api.common.TextEnum;
 
 /** How a node's packets currently reach a peer. */
-public enum TunnelPath {
+public enum TunnelPath implements TextEnum {
     /** There is no traffic. The first packet sets up a path. */
     IDLE,
     DIRECT,
@@ -12,11 +12,6 @@ public enum TunnelPath {
     /** Through a hub, which decrypts the packets. */
     HUB,
     UNREACHABLE;
-
-    /** Returns the lowercase name that the REST API, the CLI and metrics use. */
-    public String text() {
-        return name().toLowerCase(Locale.ROOT);
-    }
 
     /** Returns whether the path is in use and delivers packets. */
     public boolean isConnected() {

@@ -1,7 +1,7 @@
 package io.wgfabric.api.node;
 
 import io.wgfabric.api.common.NodeId;
-import java.util.Locale;
+import io.wgfabric.api.common.TextEnum;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -31,14 +31,9 @@ public record TunnelStatus(
                     + " 'PEER_ID -' (unreachable), 'PEER_ID udp|tls RELAY_ID' or 'PEER_ID via HUB_ID'";
 
     /** The protocol between a node and a relay. */
-    public enum Transport {
+    public enum Transport implements TextEnum {
         UDP,
-        TLS;
-
-        /** Returns the lowercase name. */
-        public String text() {
-            return name().toLowerCase(Locale.ROOT);
-        }
+        TLS
     }
 
     public TunnelStatus {

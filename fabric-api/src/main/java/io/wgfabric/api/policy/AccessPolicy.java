@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param groups named lists of selectors, which cannot be nested; null if there are none
  * @param rules at most {@link ClusterLimits#MAX_POLICY_RULES} rules; their order does not affect what is allowed
  * @param tests at most {@link ClusterLimits#MAX_POLICY_TESTS} assertions that must hold for the policy to be accepted;
- *     may be null, in which case {@link #tests()} is empty
+ *     null for none
  */
 public record AccessPolicy(
         @Nullable SortedMap<String, List<PolicySelector>> groups,

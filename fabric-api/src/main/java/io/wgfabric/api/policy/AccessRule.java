@@ -6,10 +6,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An ACL rule that allows connections from a set of sources to ports of a set of destinations. Reply traffic needs no
- * rule of its own. Immutable.
+ * rule of its own.
  *
- * @param ports the allowed ports; null for all ports and protocols. An empty list is rejected with
- *     {@link IllegalArgumentException}
+ * <p>Immutable. The constructor throws {@link IllegalArgumentException} for an empty list of ports.
+ *
+ * @param from the sources that may open connections; at least one
+ * @param to the destinations that they may connect to; at least one
+ * @param ports the allowed ports, at least one; null for all ports and protocols
  */
 public record AccessRule(
         List<PolicySelector> from,

@@ -10,16 +10,15 @@ import java.util.regex.Pattern;
 /**
  * The source or destination of a rule in an {@link AccessPolicy}. Immutable.
  *
- * <table>
- *   <caption>Selector syntax</caption>
- *   <tr><td>{@code *}</td><td>every node</td></tr>
- *   <tr><td>{@code tag:web}</td><td>nodes with this tag</td></tr>
- *   <tr><td>{@code role:manager}, {@code role:peer}, {@code role:device}</td><td>nodes with this role</td></tr>
- *   <tr><td>{@code node:db-1}</td><td>the node with this name</td></tr>
- *   <tr><td>{@code 192.168.7.0/24}, {@code 10.120.0.9}</td><td>nodes and routed subnets in this range</td></tr>
- *   <tr><td>{@code internet}</td><td>destinations reached through an exit node</td></tr>
- *   <tr><td>any other word</td><td>the group with this name in the same policy</td></tr>
- * </table>
+ * <ul>
+ *   <li>{@code *}: every node
+ *   <li>{@code tag:web}: nodes with this tag
+ *   <li>{@code role:manager}, {@code role:peer}, {@code role:device}: nodes with this role
+ *   <li>{@code node:db-1}: the node with this name
+ *   <li>{@code 192.168.7.0/24}, {@code 10.120.0.9}: nodes and routed subnets in this range
+ *   <li>{@code internet}: destinations reached through an exit node
+ *   <li>any other word: the group with this name in the same policy
+ * </ul>
  *
  * @param value the text after the colon for a tag, role or node; the {@link Prefix} for a network; otherwise the whole
  *     text

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The principal that submits a command, used for authorization and in the audit log.
  *
+ * @param kind the type of principal, which determines the meaning of {@code id}
  * @param id the principal's ID within that kind, 1 to {@link #MAX_LENGTH} characters; for a join, the token ID
  * @param from the network address that the request came from; empty if it originated in this process
  * @param user the signed-in user; null for other kinds, and in records from below feature level 11
@@ -34,6 +35,7 @@ public record Actor(
     /**
      * A user of an identity provider. Only the issuer and subject identify the user (OpenID Connect Core 1.0 section 5.7).
      *
+     * @param issuer the issuer URL of the identity provider
      * @param subject the {@code sub} claim
      * @param name a display name, which the user may be able to choose
      * @param access the access level at the time of the request
@@ -65,6 +67,11 @@ public record Actor(
         }
     }
 
+    /**
+     * The type of principal that submits a command.
+     *
+     * <p>See {@link Actor#withoutUser} for the IDs of users in older records.
+     */
     public enum Kind {
         /** The cluster itself, for commands that the leader submits automatically. */
         SYSTEM,
@@ -76,7 +83,7 @@ public record Actor(
         TOKEN,
         /** An application that embeds the library. */
         APPLICATION,
-        /** A user who signed in through the identity provider. See {@link Actor#withoutUser} for older IDs. */
+        /** A user who signed in through the identity provider. */
         PERSON
     }
 

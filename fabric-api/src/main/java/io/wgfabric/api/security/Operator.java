@@ -3,7 +3,7 @@ package io.wgfabric.api.security;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.OperatorId;
-import java.util.Locale;
+import io.wgfabric.api.common.TextEnum;
 import java.util.Objects;
 
 /**
@@ -27,7 +27,7 @@ public record Operator(OperatorId id, String name, AccessLevel access, Bytes sec
     }
 
     /** The access level (role) of an operator or user. Each level includes the permissions of those before it. */
-    public enum AccessLevel {
+    public enum AccessLevel implements TextEnum {
         VIEWER,
         OPERATOR,
         ADMIN;
@@ -39,10 +39,6 @@ public record Operator(OperatorId id, String name, AccessLevel access, Bytes sec
                 }
             }
             throw new IllegalArgumentException("invalid operator role: must be 'viewer', 'operator' or 'admin'");
-        }
-
-        public String text() {
-            return name().toLowerCase(Locale.ROOT);
         }
     }
 }

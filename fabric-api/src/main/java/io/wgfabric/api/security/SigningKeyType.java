@@ -1,9 +1,9 @@
 package io.wgfabric.api.security;
 
-import java.util.Locale;
+import io.wgfabric.api.common.TextEnum;
 
 /** The types of key with which the cluster signs. Each is rotated separately. */
-public enum SigningKeyType {
+public enum SigningKeyType implements TextEnum {
     /** The key that signs join tokens. */
     TOKEN,
     /** The key that signs netmaps. */
@@ -23,9 +23,5 @@ public enum SigningKeyType {
             }
         }
         throw new IllegalArgumentException("signing key type must be 'token', 'config' or 'authority'");
-    }
-
-    public String text() {
-        return name().toLowerCase(Locale.ROOT);
     }
 }

@@ -3,6 +3,7 @@ package io.wgfabric.api.security;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
@@ -44,7 +45,8 @@ public record Token(
         @Nullable Duration grace,
         @Nullable NodeName name) {
 
-    public enum State {
+    /** Whether a join token can be used now, and if not, why. */
+    public enum State implements TextEnum {
         VALID,
         NOT_YET_VALID,
         EXPIRED,

@@ -24,7 +24,7 @@ import tools.jackson.databind.module.SimpleModule;
 
 /**
  * The project-wide JSON mapper. It writes record components in declaration order, value types as strings, bytes in
- * Base64 and times in ISO 8601. Parsing is strict: unknown fields, missing primitives and trailing tokens are errors.
+ * Base64 and times in ISO 8601. Parsing is strict: unknown fields, null primitives and trailing tokens are errors.
  */
 public final class Json {
     private static final JsonMapper MAPPER = build();

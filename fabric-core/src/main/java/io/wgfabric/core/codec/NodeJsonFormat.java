@@ -18,7 +18,35 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** The flat JSON form of a {@link Node} in snapshots and API responses. New fields are appended at the end. */
+/**
+ * A node as recorded in the replicated state, without its presence.
+ *
+ * <p>This is the flat JSON form of a {@link Node} in snapshots and API responses. New fields are appended at the end.
+ *
+ * @param id the node's permanent ID
+ * @param name the node's unique name, which is also its DNS label
+ * @param role whether the node is a manager, a peer or a device
+ * @param state whether the node is admitted to the network
+ * @param addresses the overlay addresses, at most one per address family
+ * @param keys the node's WireGuard public keys
+ * @param endpoints where other nodes reach the node's WireGuard interfaces
+ * @param services the manager's service addresses; null for other nodes
+ * @param tags the tags by which the access policy selects the node
+ * @param ephemeral whether the node is removed automatically after it goes offline
+ * @param token the join token that was used; null if none was needed
+ * @param rotation the key rotation in progress; null if there is none
+ * @param joined when the node joined the cluster
+ * @param stateSince when the node entered its state
+ * @param stateCause the human-readable reason for the state
+ * @param stateUntil when a quarantine expires; null for no expiry
+ * @param stateBy the actor that set the state; null if it was not recorded
+ * @param grace how long an ephemeral node can be offline before it is removed; null for the default
+ * @param routing the traffic that the node forwards; null for the defaults
+ * @param keysSince when the keys were published; null if they are unchanged since the node joined
+ * @param ttl how long after joining a device is removed; null for no expiry
+ * @param nameOrigin who chose the name; null if it predates feature level 11
+ * @param ipv6Disabled true if IPv6 is disabled on the node's host; otherwise null
+ */
 public record NodeJsonFormat(
         NodeId id,
         NodeName name,

@@ -1,5 +1,6 @@
 package io.wgfabric.core.log;
 
+import io.wgfabric.api.common.TextEnum;
 import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,8 @@ public record RaftMemberStatus(
         SortedSet<String> voters,
         Set<String> connected) {
 
-    public enum Role {
+    /** The role of a member in the Raft protocol. */
+    public enum Role implements TextEnum {
         LEADER,
         FOLLOWER,
         CANDIDATE,

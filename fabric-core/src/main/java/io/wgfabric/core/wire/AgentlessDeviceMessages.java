@@ -18,10 +18,13 @@ public final class AgentlessDeviceMessages {
     /**
      * A request to add an agentless WireGuard client (device), such as a phone. Only the name is required.
      *
-     * @param publicKey if absent, the manager generates a key pair and stores only the public key
+     * @param name a name that no other node has
+     * @param publicKey the device's WireGuard key; if absent, the manager generates a key pair and stores only the
+     *     public key
+     * @param tags the tags by which the access policy selects the device
      * @param routes the subnets behind the device
      * @param sameSite whether other nodes may route to the same subnets
-     * @param ttlSeconds the time after which the device is removed
+     * @param ttlSeconds the time after which the device is removed; absent for no expiry
      * @param exit whether the device routes all traffic through the gateways, which must then be exit nodes
      */
     public record AddDeviceRequest(
@@ -39,7 +42,12 @@ public final class AgentlessDeviceMessages {
         }
     }
 
-    /** A request to add a device using a join token with the role {@code device}. The token determines the tags. */
+    /**
+     * A request to add a device using a join token with the role {@code device}. The token determines the tags.
+     *
+     * @param token the secret join token
+     * @param device the name and settings of the new device
+     */
     public record DeviceJoinRequest(String token, AddDeviceRequest device) {
         public DeviceJoinRequest {
             Objects.requireNonNull(token);
@@ -52,7 +60,17 @@ public final class AgentlessDeviceMessages {
         }
     }
 
-    /** A device's WireGuard configuration, without its private key. */
+    /**
+     * A device's WireGuard configuration, without its private key.
+     *
+     * @param id the node ID that was assigned to the device
+     * @param name the device's unique name, which is also its DNS label
+     * @param addresses the overlay addresses of the device's interface
+     * @param domain the cluster's DNS domain
+     * @param gateways the WireGuard peer that the device connects to
+     * @param presharedKey the secret 32-byte PSK of the tunnel; absent if it has none
+     * @param allowedIps the networks that the device routes through the tunnel
+     */
     public record DeviceConfig(
             NodeId id,
             NodeName name,
@@ -68,8 +86,10 @@ public final class AgentlessDeviceMessages {
     }
 
     /**
-     * The response to adding a device.
+     * A newly added device with its configuration, which cannot be retrieved again.
      *
+     * @param config the settings of {@code file} as structured data
+     * @param fileName the suggested name of the configuration file
      * @param file the configuration file for the official WireGuard apps; includes the private key if the manager
      *     generated it
      * @param qr the file as an SVG QR code; absent if the file has no private key or is too long to scan
@@ -91,7 +111,9 @@ public final class AgentlessDeviceMessages {
      * A request to configure the gateways for agentless WireGuard clients. Omitted fields are unchanged; initially the
      * managers are the gateways.
      *
-     * @param nodes the names or IDs of the gateway nodes
+     * @param nodes the names or IDs of the gateway nodes; an empty list disconnects all devices
+     * @param host the DNS name or IP address that devices connect to
+     * @param port the UDP port on which every gateway listens for devices
      * @param newKey true to generate a new gateway key, which invalidates every device's configuration
      */
     public record SetGatewaysRequest(
@@ -105,8 +127,10 @@ public final class AgentlessDeviceMessages {
     }
 
     /**
-     * The list of gateway nodes for agentless WireGuard clients. {@code shared} holds the settings common to all
-     * gateways, or null if never configured.
+     * The gateway nodes for agentless WireGuard clients.
+     *
+     * @param nodes the names of the gateway nodes
+     * @param shared the settings common to all gateways; null if they were never configured
      */
     public record GatewayList(
             List<NodeName> nodes, @Nullable GatewaySettings shared) {}
@@ -115,9 +139,12 @@ public final class AgentlessDeviceMessages {
      * A request to migrate an existing WireGuard server's configuration into the cluster. The cluster's gateway nodes
      * then replace that server.
      *
+     * @param gateways the nodes that replace the server, and the endpoint that its clients use
+     * @param privateKey the server's 32-byte WireGuard private key, which the gateways take over
      * @param pools the subnets of the server's interface
      * @param addresses the server's own addresses in those subnets
      * @param exit whether its peers reach the internet through it
+     * @param peers the server's clients, which become devices; at least one
      */
     public record DeviceImportRequest(
             SetGatewaysRequest gateways,
@@ -144,7 +171,15 @@ public final class AgentlessDeviceMessages {
         }
     }
 
-    /** A peer of an imported WireGuard server, with its subnet routes. */
+    /**
+     * A peer of an imported WireGuard server, with its subnet routes.
+     *
+     * @param name the node name that the device gets
+     * @param publicKey the peer's existing WireGuard key
+     * @param presharedKey the peer's existing 32-byte PSK; absent if it has none
+     * @param addresses the peer's own addresses, which it keeps
+     * @param routes the subnets behind the peer
+     */
     public record ImportedPeer(
             NodeName name,
             PublicKey publicKey,
@@ -168,8 +203,11 @@ public final class AgentlessDeviceMessages {
     }
 
     /**
-     * The keys and port that a gateway uses for agentless WireGuard clients (devices). The list also includes devices
-     * without a PSK.
+     * The keys and port that a gateway uses for agentless WireGuard clients (devices).
+     *
+     * @param privateKey the 32-byte WireGuard private key that all gateways share
+     * @param port the UDP port on which to listen for devices
+     * @param devices all devices, including those without a PSK
      */
     public record GatewayKeys(Bytes privateKey, int port, List<DeviceKey> devices) {
         public GatewayKeys {
@@ -183,7 +221,12 @@ public final class AgentlessDeviceMessages {
         }
     }
 
-    /** The WireGuard pre-shared key (PSK) of one device, if it has one. */
+    /**
+     * The WireGuard pre-shared key (PSK) of one device, if it has one.
+     *
+     * @param device the node ID of the device
+     * @param presharedKey the secret 32-byte key; absent if the device has none
+     */
     public record DeviceKey(NodeId device, @Nullable Bytes presharedKey) {
         @Override
         public String toString() {

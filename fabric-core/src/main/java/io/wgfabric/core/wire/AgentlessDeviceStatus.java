@@ -8,6 +8,7 @@ import java.util.Objects;
 /**
  * A gateway node's report on its tunnel to one device (a WireGuard client that runs no agent).
  *
+ * @param device the node ID of the device
  * @param endpoint the source address of the device's last packet
  * @param handshakeMillis the age of the latest handshake, capped at ten years
  * @param receivedBytes the bytes that the gateway has received from the device

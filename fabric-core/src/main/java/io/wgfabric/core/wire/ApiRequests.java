@@ -3,12 +3,14 @@ package io.wgfabric.core.wire;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.TextOf;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.crypto.OperatorCredential;
@@ -26,14 +28,27 @@ import org.jspecify.annotations.Nullable;
 public final class ApiRequests {
     private ApiRequests() {}
 
-    /** The body of {@code POST /v1/ipam/pools}. */
-    public record AddPoolRequest(@Nullable Prefix pool) {}
+    /**
+     * A request to add an address pool.
+     *
+     * @param pool an IPv4 or IPv6 network that overlaps no other pool
+     */
+    public record AddPoolRequest(Prefix pool) {}
 
-    /** The body of {@code POST /v1/ipam/reservations}. */
-    public record ReserveAddressRequest(
-            @Nullable Address address, @Nullable NodeName name) {}
+    /**
+     * A request to reserve an overlay address for a node name.
+     *
+     * @param address an address in one of the pools
+     * @param name the name of the node that gets the address when it joins
+     */
+    public record ReserveAddressRequest(Address address, NodeName name) {}
 
-    /** The body of {@code POST /v1/dns/records}. */
+    /**
+     * A request to add a custom record to the cluster's DNS domain.
+     *
+     * @param name the record's name, without the domain
+     * @param target an IP address, or the name of the node for which the record is an alias
+     */
     public record AddDnsRecordRequest(NodeName name, String target) {
         public AddDnsRecordRequest {
             Objects.requireNonNull(name);
@@ -41,7 +56,11 @@ public final class ApiRequests {
         }
     }
 
-    /** The body of {@code PUT /v1/dns/domain}. */
+    /**
+     * A request to change the cluster's DNS domain.
+     *
+     * @param domain the suffix of every name, such as {@code fabric.internal}: lower case, at most 128 characters
+     */
     public record SetDomainRequest(String domain) {
         public SetDomainRequest {
             Objects.requireNonNull(domain);
@@ -49,20 +68,27 @@ public final class ApiRequests {
     }
 
     /**
-     * The body of {@code PUT /v1/mesh}. The request replaces both the topology and the key rotation interval.
+     * A request to replace both the topology and the key rotation interval.
      *
-     * @param topology {@code mesh} or {@code hub}
-     * @param rotateEverySeconds the key rotation interval; null disables automatic rotation
+     * @param topology which nodes have direct tunnels to each other
+     * @param rotateEverySeconds the age at which WireGuard keys are rotated; null to disable automatic rotation
      */
     public record MeshSettingsRequest(
-            @Nullable String topology, @Nullable Long rotateEverySeconds) {}
+            @TextOf(Topology.class) String topology,
+            @Nullable Long rotateEverySeconds) {}
 
-    /** The body of {@code PUT /v1/mesh/preshared-keys}. */
+    /**
+     * A request to enable or disable WireGuard preshared keys (PSKs).
+     *
+     * @param on whether each pair of nodes uses a PSK
+     */
     public record SetPresharedKeysRequest(boolean on) {}
 
     /**
-     * A request to publish a node's new WireGuard public key. It is the body of {@code POST /v1/nodes/ID/keys}, sent
-     * for one interface during a key rotation.
+     * A request to publish a node's new WireGuard public key during a key rotation.
+     *
+     * @param plane the interface whose key is replaced
+     * @param key the interface's new public key
      */
     public record PublishKeyRequest(InterfaceSlot plane, PublicKey key) {
         public PublishKeyRequest {
@@ -71,7 +97,12 @@ public final class ApiRequests {
         }
     }
 
-    /** The body of {@code PUT /v1/nodes/ID/reach}: a node's current endpoints. */
+    /**
+     * A node's report of its current endpoints.
+     *
+     * @param endpoints where other nodes reach the node's WireGuard interfaces
+     * @param services the service addresses of a manager; null for a peer
+     */
     public record UpdateEndpointsRequest(
             NodeEndpoints endpoints, @Nullable ManagerEndpoints services) {
         public UpdateEndpointsRequest {
@@ -79,23 +110,44 @@ public final class ApiRequests {
         }
     }
 
-    /** The body of {@code POST /v1/nodes/ID/quarantine}. Without a duration, it lasts until the node is released. */
+    /**
+     * A request to isolate a node from all other nodes.
+     *
+     * @param reason why the node is quarantined, shown as the cause of its status
+     * @param seconds the duration of the quarantine; null to keep it until the node is released
+     */
     public record QuarantineRequest(String reason, @Nullable Long seconds) {}
 
-    /** The body of {@code PUT /v1/nodes/ID/ipv6}. */
+    /**
+     * A node's report of whether its host supports IPv6.
+     *
+     * @param enabled whether the node can use its IPv6 overlay address
+     */
     public record SetIpv6Request(boolean enabled) {}
 
-    /** The body of {@code PUT /v1/nodes/ID/hub}. */
+    /**
+     * A request to make a node a hub, or to end that role.
+     *
+     * @param hub whether the node forwards traffic between other nodes
+     */
     public record SetHubRequest(boolean hub) {}
 
-    /** The body of {@code PUT /v1/nodes/ID/name}. */
+    /**
+     * A request to change a node's name.
+     *
+     * @param name the new name, which no other node may have
+     */
     public record RenameNodeRequest(NodeName name) {
         public RenameNodeRequest {
             Objects.requireNonNull(name);
         }
     }
 
-    /** The body of {@code PUT /v1/nodes/ID/tags}, which replaces all of the node's tags. */
+    /**
+     * A request to replace all tags of a node.
+     *
+     * @param tags the new tags; an empty list removes all
+     */
     public record SetTagsRequest(SortedSet<String> tags) {
         public SetTagsRequest {
             tags = Collections.unmodifiableSortedSet(new TreeSet<>(tags));
@@ -103,8 +155,9 @@ public final class ApiRequests {
     }
 
     /**
-     * A request to replace all subnet routes of a node. It is the body of {@code PUT /v1/nodes/ID/routes} and {@code
-     * /offered-routes}.
+     * A request to replace all advertised or all approved subnet routes of a node.
+     *
+     * @param networks the subnets, or the default routes for an exit node; an empty list removes all
      */
     public record SetRoutesRequest(List<Prefix> networks) {
         public SetRoutesRequest {
@@ -113,42 +166,44 @@ public final class ApiRequests {
     }
 
     /**
-     * The body of {@code POST /v1/operators}. The client generates the credential and keeps its secret, so a retry
-     * through another manager is identical.
+     * A request to create an API credential. The client generates an ID and a secret of 32 random bytes, so a retry
+     * through another manager is identical. The bearer token is {@code wgfop.ID.SECRET}, with the secret in unpadded
+     * Base64url.
      *
-     * @param access {@code viewer}, {@code operator} or {@code admin}
+     * @param id a random ID that the client chooses
+     * @param name the unique name of the person or program that uses the credential
+     * @param access the role that the credential grants
      * @param secretHash the SHA-256 of the 32-byte secret
      */
     public record CreateOperatorRequest(
-            @Nullable OperatorId id,
-            @Nullable String name,
-            @Nullable String access,
-            @Nullable Bytes secretHash) {
+            OperatorId id,
+            String name,
+            @TextOf(Operator.AccessLevel.class) String access,
+            Bytes secretHash) {
         /**
-         * Converts this request to an {@link Operator}. Throws {@link IllegalArgumentException} for a missing or
-         * invalid field.
+         * Converts this request to an {@link Operator}. Throws {@link IllegalArgumentException} for an invalid field.
          */
         public Operator operator() {
-            if (id == null || name == null || access == null || secretHash == null) {
-                throw new IllegalArgumentException(
-                        "fields id, name, access and secretHash are required to create an operator");
-            }
             return new Operator(id, name, Operator.AccessLevel.parse(access), secretHash);
         }
     }
 
     /**
-     * The body of {@code PUT /v1/identity-provider}. See {@link IdentityProvider} for the meaning of each field.
+     * The settings of the OpenID Connect provider through which users sign in.
      *
-     * @param roles maps each group to {@code viewer}, {@code operator} or {@code admin}
-     * @param scopes defaults to {@code openid} and {@code profile}
-     * @param groupsClaim defaults to {@code groups}
-     * @param recheckSeconds defaults to 300
+     * <p>See {@link IdentityProvider} for the limits.
+     *
+     * @param issuer the provider's issuer URL
+     * @param client the cluster's client ID at the provider
+     * @param roles the role of each group; a user gets the highest role among their groups, and no access without one
+     * @param scopes the scopes to request; defaults to {@code openid} and {@code profile}
+     * @param groupsClaim the claim that lists a user's groups; defaults to {@code groups}
+     * @param recheckSeconds how often an account is revalidated with the provider; defaults to 300
      */
     public record IdentityProviderSettings(
             String issuer,
             String client,
-            Map<String, String> roles,
+            Map<String, @TextOf(Operator.AccessLevel.class) String> roles,
             @Nullable List<String> scopes,
             @Nullable String groupsClaim,
             @Nullable Integer recheckSeconds) {
@@ -189,7 +244,7 @@ public final class ApiRequests {
     }
 
     /**
-     * The body of {@code POST /v1/sign-in}.
+     * A request to exchange a single-use code for a web UI session.
      *
      * @param code the code from a sign-in link or from the identity provider's redirect
      * @param state the provider's {@code state} parameter; omitted for a link
@@ -205,6 +260,10 @@ public final class ApiRequests {
         }
     }
 
-    /** The body of {@code POST /v1/signing-keys/{key}/retire}. It names the old key so that retries are safe. */
-    public record RetireKeyRequest(@Nullable Integer generation) {}
+    /**
+     * A request to retire an old signing key. It names the key so that retries are safe.
+     *
+     * @param generation the generation to retire: the signing key's {@code oldest} value
+     */
+    public record RetireKeyRequest(int generation) {}
 }

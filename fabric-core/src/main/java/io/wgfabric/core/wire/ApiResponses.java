@@ -6,9 +6,14 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TextOf;
+import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.node.TunnelPath;
 import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.security.Operator;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,27 +22,42 @@ import org.jspecify.annotations.Nullable;
 public final class ApiResponses {
     private ApiResponses() {}
 
-    /** The response to {@code GET /v1/dns}. */
+    /**
+     * The cluster's DNS domain, records and upstream servers.
+     *
+     * @param domain the suffix of every name, such as {@code fabric.internal}
+     * @param names the records of the active nodes, followed by the custom records
+     * @param upstreams the private domains whose queries are forwarded to other servers
+     * @param stale true if no quorum confirmed the read; otherwise absent
+     */
     public record DnsResponse(
             String domain,
             List<DnsNameInfo> names,
             List<DnsSettings.Upstream> upstreams,
             @Nullable Boolean stale) {}
 
-    /** A DNS name in the cluster's domain. {@code node} is true for a node's own name and false for a custom record. */
-    public record DnsNameInfo(NodeName name, String type, String target, boolean node) {}
+    /**
+     * A record in the cluster's DNS domain.
+     *
+     * @param name the record's name, without the domain
+     * @param type the record type, which follows from the target
+     * @param target an IP address, or a node name for an alias
+     * @param node true for a node's own name, and false for a custom record
+     */
+    public record DnsNameInfo(
+            NodeName name, @TextOf(DnsRecord.Type.class) String type, String target, boolean node) {}
 
     /**
-     * The response to {@code GET /v1/mesh}.
+     * The cluster-wide settings for tunnels between nodes.
      *
-     * @param topology {@code mesh} or {@code hub}
+     * @param topology which nodes have direct tunnels to each other
      * @param rotateEverySeconds the age at which keys are rotated automatically; absent if disabled
      * @param hubs the names of the hubs
      * @param presharedKeys whether tunnels use PSKs
      * @param toBeRotated the number of active nodes whose keys predate the last change of the PSK setting
      */
     public record MeshResponse(
-            String topology,
+            @TextOf(Topology.class) String topology,
             @Nullable Long rotateEverySeconds,
             List<NodeName> hubs,
             boolean presharedKeys,
@@ -46,29 +66,38 @@ public final class ApiResponses {
     /**
      * The status of a tunnel between a pair of nodes. One of the two nodes reports it.
      *
-     * @param node the peer
-     * @param path {@code direct}, {@code relayed}, {@code hub} or {@code unreachable}
+     * @param node the ID of the peer at the other end
+     * @param name the name of the peer at the other end
+     * @param path how packets reach the peer
      * @param via the relay or hub; absent for other paths
      * @param handshakeSeconds the age of the latest handshake; absent unless the path is direct
-     * @param transport {@code udp} or {@code tls}, between the reporting node and the relay; absent unless relayed
+     * @param transport the protocol between the reporting node and the relay; absent unless relayed
      */
     public record PairInfo(
             NodeId node,
             NodeName name,
-            String path,
+            @TextOf(TunnelPath.class) String path,
             @Nullable NodeName via,
             @Nullable Long handshakeSeconds,
-            @Nullable String transport) {}
+            @Nullable @TextOf(TunnelStatus.Transport.class) String transport) {}
 
-    /** One node's status reports on its tunnels that are not idle, in compact form. */
+    /**
+     * One node's status reports on its tunnels that are not idle, in compact form.
+     *
+     * @param node the ID of the reporting node
+     * @param pairs one report for each peer
+     */
     public record NodeTunnelReports(NodeId node, List<TunnelStatus> pairs) {}
 
     /**
-     * The response to {@code GET /v1/policy}.
+     * The active access policy and the state of its enforcement.
      *
-     * @param version absent if no policy was ever set
-     * @param policy absent if there is no policy and all traffic is allowed
+     * @param version the number of the active version; absent if no policy was ever set
+     * @param since when this version was set
+     * @param by the name of the caller that set this version
+     * @param policy the active policy; absent if there is none and all traffic is allowed
      * @param unfiltered the nodes that do not fully enforce the policy
+     * @param stale true if no quorum confirmed the read; otherwise absent
      */
     public record PolicyResponse(
             @Nullable Integer version,
@@ -78,10 +107,23 @@ public final class ApiResponses {
             List<UnfilteredNode> unfiltered,
             @Nullable Boolean stale) {}
 
-    /** A node that does not enforce the access policy, and the reason. */
+    /**
+     * A node that does not enforce the access policy, and the reason.
+     *
+     * @param name the name of the affected node
+     * @param why the human-readable reason that it has no packet filter
+     */
     public record UnfilteredNode(NodeName name, String why) {}
 
-    /** One version of the access policy. The rule count and policy are absent if all traffic was allowed. */
+    /**
+     * One version of the access policy.
+     *
+     * @param version the version number, which increases with each change
+     * @param since when this version was set
+     * @param by the name of the caller that set this version
+     * @param rules the number of rules; absent if all traffic was allowed
+     * @param policy the content of this version; absent if all traffic was allowed
+     */
     public record PolicyVersionInfo(
             int version,
             Instant since,
@@ -89,12 +131,18 @@ public final class ApiResponses {
             @Nullable Integer rules,
             @Nullable AccessPolicy policy) {}
 
-    /** The response to {@code GET /v1/policy/versions}: the most recent versions, oldest first. */
+    /**
+     * The history of the access policy.
+     *
+     * @param versions the most recent versions, oldest first
+     */
     public record PolicyVersionsResponse(List<PolicyVersionInfo> versions) {}
 
     /**
      * The predicted effect of a proposed access policy on the connectivity between nodes.
      *
+     * @param rules the number of rules in the policy
+     * @param tests the number of tests in the policy
      * @param failures the policy tests that fail; any failure causes the policy to be rejected
      * @param pairs the number of ordered node pairs
      * @param closed the number of pairs that would lose some access; absent if there are too many to compare
@@ -109,8 +157,10 @@ public final class ApiResponses {
             @Nullable Long opened) {}
 
     /**
-     * The response to {@code GET /v1/policy/explain}.
+     * The verdict on one connection, with its reason.
      *
+     * @param open whether the connection is allowed
+     * @param why the human-readable reason for the verdict
      * @param rule the 1-based index of the rule that allows the traffic; absent if none does or there is no policy
      */
     public record PolicyExplanation(
@@ -119,20 +169,22 @@ public final class ApiResponses {
     /**
      * The authenticated caller and their session.
      *
-     * @param operator absent for an OpenID Connect user
+     * @param operator the ID of the caller's credential; absent for an OpenID Connect user
+     * @param name the caller's display name
+     * @param access the caller's current role
      * @param ends when the session expires unless it is used again; absent if the caller presented a credential
      */
     public record SessionInfo(
             @Nullable OperatorId operator,
             String name,
-            String access,
+            @TextOf(Operator.AccessLevel.class) String access,
             @Nullable Instant ends) {}
 
     /**
-     * The response to {@code GET /v1/sign-in}.
+     * The caller's sign-in status and the means of signing in.
      *
-     * @param session absent if the caller is not signed in
-     * @param provider absent if the cluster has no identity provider
+     * @param session the current session; absent if the caller is not signed in
+     * @param provider the settings for single sign-on; absent if the cluster has no identity provider
      * @param authorization the provider's authorization URL for the browser; absent unless requested
      */
     public record SignInOptions(
@@ -140,14 +192,31 @@ public final class ApiResponses {
             @Nullable IdentityProviderInfo provider,
             @Nullable String authorization) {}
 
-    /** The public settings of the identity provider. Includes the command for signing in from a terminal. */
+    /**
+     * The public settings of the identity provider.
+     *
+     * @param issuer the provider's issuer URL
+     * @param client the cluster's client ID at the provider
+     * @param scopes the scopes to request when signing in
+     * @param recheckSeconds how often an account is revalidated with the provider
+     * @param loginCommand the command for signing in from a terminal
+     */
     public record IdentityProviderInfo(
             String issuer, String client, List<String> scopes, long recheckSeconds, String loginCommand) {}
 
-    /** The response with the cluster's identity provider settings. They are absent if none is configured. */
+    /**
+     * The cluster's single sign-on configuration.
+     *
+     * @param provider the identity provider; absent if none is configured
+     */
     public record IdentityProviderResponse(ApiRequests.@Nullable IdentityProviderSettings provider) {}
 
-    /** A single-use link for signing in to one manager's web UI. */
+    /**
+     * A single-use link for signing in to one manager's web UI.
+     *
+     * @param link the URL to open in a browser, which contains a secret
+     * @param expires when the link stops working
+     */
     public record SignInLink(String link, Instant expires) {
         @Override
         public String toString() {
@@ -158,9 +227,12 @@ public final class ApiResponses {
     /**
      * One page of the audit log.
      *
+     * @param items the entries, oldest first
      * @param next the {@code ?after=} value for the next page
      * @param first the number of the oldest retained entry
      * @param before the hash of the entry that precedes the first item, which that item's hash covers
+     * @param revision the state revision that was read
+     * @param stale true if no quorum confirmed the read; otherwise absent
      */
     public record AuditPage(
             List<AuditEntry> items,
@@ -170,17 +242,26 @@ public final class ApiResponses {
             Revision revision,
             @Nullable Boolean stale) {}
 
+    /**
+     * The result of a successful health check.
+     *
+     * @param status always {@code ok}; a failed check has the HTTP status 503
+     */
     public record HealthResponse(String status) {}
 
     /**
-     * The result of rotating the key that encrypts cluster secrets. It gives the new key's version and the managers
-     * that have received it.
+     * The result of rotating the key that encrypts cluster secrets.
+     *
+     * @param generation the generation of the new key
+     * @param managers the managers that have received the new key
      */
     public record SealingKeyRotationResponse(int generation, List<NodeId> managers) {}
 
     /**
-     * The API response to resetting the clock that all managers share.
+     * The result of resetting the clock that all managers share.
      *
+     * @param before the cluster's recorded time before the correction
+     * @param now the cluster's recorded time after the correction
      * @param letIn the nodes whose quarantine had expired because of the incorrect time
      */
     public record SetTimeResponse(Instant before, Instant now, List<NodeName> letIn) {}

@@ -5,7 +5,9 @@ import io.wgfabric.core.crypto.CaCertificate;
 import java.util.List;
 
 /**
- * The response to a certificate renewal request. It holds the new certificate in DER. It also lists the cluster's CAs,
- * the active one first, in case the node missed a rotation.
+ * A renewed node certificate.
+ *
+ * @param certificate the new certificate, in DER
+ * @param authorities the cluster's CAs, the active one first, in case the node missed a rotation
  */
 public record CertificateResponse(Bytes certificate, List<CaCertificate> authorities) {}

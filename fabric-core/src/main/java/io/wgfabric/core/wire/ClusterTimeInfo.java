@@ -4,7 +4,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An API response that describes the clock shared by all managers. It includes the responding manager's clock skew.
+ * The state of the clock that all managers share, and the responding manager's clock skew.
  *
  * @param state the time in the replicated state, which determines when tokens and quarantines expire
  * @param agreed the time that a majority of the managers' clocks has reached; absent until enough clocks are known

@@ -22,21 +22,23 @@ import org.jspecify.annotations.Nullable;
  * @param version the agent's version
  * @param backend the WireGuard implementation, and its version if known
  * @param peers the number of peers with a handshake in the last three minutes
- * @param traffic null if the node has no tunnels
+ * @param traffic the totals over all tunnels; null if the node has no tunnels
  * @param authority the generation of the CA that issued the node's certificate; null if not reported
  * @param digest the digest of the applied netmap, equal on all nodes with that netmap; null if not reported
  * @param refused the number of netmaps rejected since the agent started; null if not reported
  * @param awaits the peers whose pending handshakes are all that prevents convergence on the applied revision; null or
  *     empty if something else prevents it or there are more than {@link #MAX_AWAITED}
- * @param pairs reports on the tunnels that are not idle; null if not reported. A node that connects on demand lists
- *     all of them, or else {@link #MAX_PAIRS} that are consecutive in the cyclic order of peer IDs
+ * @param pairs reports on the tunnels that are not idle; null if not reported. A node that connects on demand lists all
+ *     of them, or else {@link #MAX_PAIRS} that are consecutive in the cyclic order of peer IDs
  * @param open why the node has no packet filter; null if it has one
- * @param carrying null unless a manager requested it with {@link HeartbeatResponse.MonitoringAssignment}
+ * @param carrying the state of forwarded subnets and devices; null unless a manager requested it with
+ *     {@link HeartbeatResponse#duty}
  * @param exitSubnets the public subnets of an exit node's host, which are not reachable through it as part of the
  *     internet; null unless a manager requested them
  * @param onDemand true if the node connects on demand. The manager sets it from the request's query, which older
  *     managers ignore, whereas they would reject the field
- * @param failure why the node cannot pass traffic; null if it can, or unless {@link HeartbeatResponse#reportHealth}
+ * @param failure why the node cannot pass traffic; null if it can, or if the manager did not set
+ *     {@link HeartbeatResponse#reportHealth}
  */
 public record Heartbeat(
         long epoch,

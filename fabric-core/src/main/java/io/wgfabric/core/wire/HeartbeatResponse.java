@@ -11,14 +11,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param seen the node's WireGuard endpoint on the main interface slot, as observed by this manager; null if they have
  *     no session
- * @param duty null unless the node takes part in failover
+ * @param duty what the node must monitor; null unless it takes part in failover
  * @param rest whether the node's watch stream now proves its liveness, so that it may skip unchanged heartbeats; null
  *     if the node did not request this
  * @param reportExitSubnets true to request {@link Heartbeat#exitSubnets}, which older managers reject; otherwise null
- * @param quiet true if the manager keeps probing for the whole {@code IDLE_HEARTBEAT_INTERVAL}; null if the node did not
+ * @param quiet true if the manager keeps probing for the whole idle heartbeat interval; null if the node did not
  *     request this, or the manager is older and expects a heartbeat after half that time
- * @param staticPeers null unless the node connects on demand and the cluster's feature level allows that
- * @param reportHealth true if all managers accept {@link Heartbeat#failure} and reports of relayed tunnels; otherwise null
+ * @param staticPeers the peers that need permanent tunnels; null unless the node connects on demand and the cluster's
+ *     feature level allows that
+ * @param reportHealth true if all managers accept {@link Heartbeat#failure} and reports of relayed tunnels; otherwise
+ *     null
  */
 public record HeartbeatResponse(
         @Nullable Endpoint seen,
@@ -31,6 +33,7 @@ public record HeartbeatResponse(
     /**
      * The nodes that cannot connect on demand.
      *
+     * @param nodes the IDs of those nodes
      * @param complete false if the manager has just started; a node then only adds to its previous list
      */
     public record StaticPeers(List<NodeId> nodes, boolean complete) {
@@ -47,6 +50,11 @@ public record HeartbeatResponse(
      */
     public record MonitoringAssignment(List<Prefix> networks, List<DeviceEndpoint> calls) {}
 
-    /** The last known UDP endpoint of an agentless WireGuard client (device). */
+    /**
+     * The last known UDP endpoint of an agentless WireGuard client (device).
+     *
+     * @param device the node ID of the device
+     * @param endpoint the source address and port of the device's last packet
+     */
     public record DeviceEndpoint(NodeId device, Endpoint endpoint) {}
 }

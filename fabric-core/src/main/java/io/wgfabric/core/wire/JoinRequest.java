@@ -14,8 +14,14 @@ import org.jspecify.annotations.Nullable;
  * The body of {@code POST /v1/join}, which admits a node in a single request. A retry with the same request ID and
  * keys, including the TLS key, returns the same result without consuming another token use.
  *
- * @param certificateRequest a DER-encoded PKCS #10 CSR for the node's TLS key
+ * @param request the idempotency key of this join
+ * @param token the secret join token
+ * @param role the role to join with, which must be that of the token
+ * @param name the name that the node asks for; a name in the token takes precedence
+ * @param keys the node's WireGuard public keys
+ * @param endpoints where other nodes reach the node's WireGuard interfaces
  * @param services the service addresses of a joining manager; null for a peer
+ * @param certificateRequest a DER-encoded PKCS #10 CSR for the node's TLS key
  */
 public record JoinRequest(
         RequestId request,

@@ -11,10 +11,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The response to a successful join request.
  *
+ * @param cluster the cluster that the node has joined
+ * @param node the new node, with its ID and overlay addresses
  * @param certificate the node certificate, in DER
  * @param authorities the cluster's CAs, the active one first; the token's CA pin matches one of them
  * @param netmap the signed base netmap; null for a node that awaits approval
- * @param deltas the subsequent deltas (see {@link SignedNetmap#deltas}); null if there are none
+ * @param deltas the signed deltas to apply to the base netmap, in order; null if there are none
  * @param sealingKey for managers only: the sealing key, which is sent only over TLS 1.3 with a server verified by the
  *     CA pin
  * @param replication for managers only: the other managers' Raft addresses, as {@code HOST:PORT}

@@ -3,7 +3,10 @@ package io.wgfabric.core.wire;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TextEnum;
+import io.wgfabric.api.common.TextOf;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -16,27 +19,36 @@ import io.wgfabric.api.node.NodePublicKeys;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Locale;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node as shown to operators, combining the replicated state with its latest heartbeat. The JSON form is flat.
+ * A manager, peer or device, combining the replicated state with its latest heartbeat.
  *
+ * <p>The JSON form is flat.
+ *
+ * @param id the node's permanent ID
+ * @param name the node's unique name, which is also its DNS label
+ * @param role whether the node is a manager, a peer or a device
+ * @param addresses the overlay addresses, at most one per address family
  * @param lastSeen the time of the last heartbeat, by the responding manager's clock
  * @param rotation the current key rotation phase, if any
+ * @param heard requires a heartbeat from the node
+ * @param endpoints where other nodes reach the node's WireGuard interfaces
+ * @param services the manager's service addresses; absent for other nodes
+ * @param keys the node's WireGuard public keys
  * @param keysSince when the node's current keys were published
- * @param device absent for a node with an agent
+ * @param device the state of a device's connection; absent for a node with an agent
  * @param stale true if the node was requested individually and no quorum confirmed the read; otherwise absent
  */
 public record NodeInfo(
         NodeId id,
         NodeName name,
-        String role,
+        @TextOf(NodeRole.class) String role,
         @JsonUnwrapped NodeStatus standing,
         List<Address> addresses,
         @Nullable Instant lastSeen,
-        @Nullable String rotation,
+        @Nullable @TextOf(KeyRotation.Phase.class) String rotation,
         @JsonUnwrapped @Nullable HeartbeatInfo heard,
         NodeEndpoints endpoints,
         @Nullable ManagerEndpoints services,
@@ -51,17 +63,34 @@ public record NodeInfo(
         heard = heard == null || heard.applied() == null ? null : heard;
     }
 
+    /** The lifecycle state of a node, or its presence if it is active. */
+    public enum Status implements TextEnum {
+        /** The node awaits an operator's approval. */
+        PENDING,
+        /** The node sends heartbeats, or the device has a session with a gateway. */
+        ONLINE,
+        /** The node's heartbeats are overdue. */
+        SUSPECT,
+        /** The node is silent, or reports that it cannot pass traffic. */
+        OFFLINE,
+        /** The node is isolated from all other nodes. */
+        QUARANTINED,
+        /** The node is no longer a member of the cluster. */
+        REMOVED
+    }
+
     /**
      * A node's current status. It includes when and why the status began.
      *
-     * @param status pending, online, suspect, offline, quarantined or removed
+     * @param status whether the node is admitted and online
      * @param statusSince when the status began: in cluster time, or by the responding manager's clock if it is derived
      *     from heartbeats
+     * @param cause the human-readable reason for the status
      * @param statusUntil when a quarantine expires
      * @param by the actor that set the status, or the manager that received the heartbeats
      */
     public record NodeStatus(
-            String status,
+            @TextOf(Status.class) String status,
             Instant statusSince,
             String cause,
             @Nullable Instant statusUntil,
@@ -81,8 +110,15 @@ public record NodeInfo(
     /**
      * A summary of a node's latest {@link Heartbeat}.
      *
+     * @param applied the latest netmap revision that the node has applied
      * @param drift how its netmap persistently differs from the cluster state, if it does
+     * @param refused the number of netmaps rejected since the agent started
+     * @param version the agent's software version
+     * @param backend the WireGuard implementation, or {@code none} without a tunnel
+     * @param open why the node has no packet filter; absent if it has one
+     * @param peers the number of peers with a handshake in the last three minutes
      * @param from the heartbeat's source address, as seen by a manager
+     * @param traffic the totals over all tunnels; absent if the node has no tunnels
      */
     public record HeartbeatInfo(
             Revision applied,
@@ -109,8 +145,13 @@ public record NodeInfo(
     }
 
     /**
-     * How and when a node joined. An ephemeral node is removed once it has been offline for {@code graceSeconds}.
+     * How and when a node joined.
      *
+     * @param tags the tags by which the access policy selects the node
+     * @param ephemeral whether the node is removed automatically after it goes offline
+     * @param graceSeconds how long an ephemeral node can be offline before it is removed; absent for other nodes
+     * @param token the join token that was used; absent if none was needed
+     * @param joined when the node joined the cluster
      * @param selfNamed true if no operator has assigned or approved the node's name; otherwise absent
      */
     public record JoinInfo(
@@ -140,6 +181,7 @@ public record NodeInfo(
      * latest handshake.
      *
      * @param gateway the device's current gateway
+     * @param expires when the device is removed; absent for no expiry
      * @param endpoint the device's source address; absent before its first handshake
      * @param receivedBytes the bytes that the device received from the gateway of that handshake
      * @param sentBytes the bytes that the device sent to that gateway
@@ -169,9 +211,7 @@ public record NodeInfo(
                 status,
                 node.addresses(),
                 lastSeen,
-                keyRotation == null
-                        ? null
-                        : keyRotation.phase().name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                keyRotation == null ? null : keyRotation.phase().text(),
                 heartbeat,
                 node.endpoints(),
                 node.services(),

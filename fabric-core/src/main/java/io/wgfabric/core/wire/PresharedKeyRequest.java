@@ -6,15 +6,19 @@ import io.wgfabric.api.net.PublicKey;
 import java.util.List;
 import java.util.Objects;
 
-/** A node's request for the pre-shared keys of at most {@link ClusterLimits#MAX_PSKS_PER_REQUEST} tunnels. */
+/**
+ * A node's request for the pre-shared keys of its tunnels.
+ *
+ * @param pairs at most {@link ClusterLimits#MAX_PSKS_PER_REQUEST} tunnels
+ */
 public record PresharedKeyRequest(List<PeerPair> pairs) {
 
     /**
      * Identifies a tunnel whose pre-shared key is requested, by the WireGuard public keys of its two ends.
      *
-     * @param generation the PSK generation, starting at 1; see {@link io.wgfabric.api.security.PresharedKeyState}
+     * @param generation the PSK generation, starting at 1
      * @param own the requesting node's public key
-     * @param node the peer
+     * @param node the peer's node ID
      * @param other the peer's public key
      */
     public record PeerPair(int generation, PublicKey own, NodeId node, PublicKey other) {

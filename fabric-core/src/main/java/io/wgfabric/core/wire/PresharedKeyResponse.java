@@ -10,7 +10,12 @@ import java.util.List;
  */
 public record PresharedKeyResponse(List<IssuedKey> keys) {
 
-    /** The 32-byte pre-shared key (PSK) that a manager issued for one tunnel. */
+    /**
+     * The pre-shared key (PSK) that a manager issued for one tunnel.
+     *
+     * @param pair the tunnel, as identified in the request
+     * @param key the secret 32-byte key
+     */
     public record IssuedKey(PresharedKeyRequest.PeerPair pair, Bytes key) {
         @Override
         public String toString() {

@@ -10,7 +10,11 @@ import org.jspecify.annotations.Nullable;
 public final class ProbeMessages {
     private ProbeMessages() {}
 
-    /** The body of {@code POST /v1/nodes/{id}/probe}. The peer is a node name or ID. */
+    /**
+     * A request to make a node ping a peer.
+     *
+     * @param peer the name or ID of the node to ping
+     */
     public record ProbeRequest(String peer) {
         public ProbeRequest {
             Objects.requireNonNull(peer);
@@ -26,8 +30,10 @@ public final class ProbeMessages {
     }
 
     /**
-     * The body of {@code POST /v1/probe-results}.
+     * A node's report on a ping that a manager asked for.
      *
+     * @param id the ID of the probe on the watch stream
+     * @param answered whether the peer answered the ping
      * @param tunnel the tunnel after the ping; null if the node has no report on it
      */
     public record ProbeResult(

@@ -3,7 +3,7 @@ package io.wgfabric.core.wire;
 import io.wgfabric.api.common.Bytes;
 
 /**
- * The response to {@code GET /v1/relay/key}.
+ * A node's credential for the relays.
  *
  * @param key the secret with which the node authenticates to any manager's relay over UDP, 32 bytes
  */

@@ -4,7 +4,10 @@ import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TextEnum;
+import io.wgfabric.api.common.TextOf;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.log.RaftMemberStatus;
 import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -12,20 +15,27 @@ import org.jspecify.annotations.Nullable;
 /**
  * A summary of the cluster's status.
  *
+ * @param cluster the cluster's permanent ID
  * @param manager the responding manager
- * @param leader null if no leader is known
+ * @param leader the Raft leader; null if none is known
  * @param level the cluster feature level
  * @param epoch increases when the cluster is recovered or restored
  * @param sealingGeneration the generation of the sealing key
+ * @param revision the state revision that was read
  * @param digest the hexadecimal SHA-256 of the state, equal on all managers at the same revision; null if the state is
  *     large and no digest exists yet
  * @param digestRevision the digest's revision, if it differs from {@code revision}; a large state has a digest only
  *     every 1,000 revisions
  * @param stale true if no leader confirmed that the read is current; otherwise absent
+ * @param managers all managers, including unreachable ones
  * @param voters the IDs of the voting managers
- * @param nodes the node count per status, and {@code total}
- * @param time absent in the response of a 0.1.0 manager
- * @param policy absent if the access policy has no problems, or if the caller is a peer
+ * @param nodes the node count per status, and {@code total}; active devices are not counted
+ * @param tokens the number of stored join tokens, including unusable ones
+ * @param pools the networks from which overlay addresses are allocated
+ * @param raft the responding manager's position in the Raft log
+ * @param time the state of the clocks; absent in the response of a 0.1.0 manager
+ * @param policy the problems of the access policy; absent if it has none, or if the caller is a peer
+ * @param version the responding manager's software version
  */
 public record StatusResponse(
         ClusterId cluster,
@@ -55,24 +65,53 @@ public record StatusResponse(
      */
     public record PolicyProblems(List<String> failedTests, List<String> unmatchedSelectors) {}
 
+    /**
+     * A reference to a manager.
+     *
+     * @param id the manager's node ID
+     * @param name the manager's node name
+     */
     public record ManagerRef(NodeId id, NodeName name) {}
+
+    /** The role of a manager, as the responding manager sees it. */
+    public enum ManagerRole implements TextEnum {
+        LEADER,
+        FOLLOWER,
+        /** The manager receives the log but does not vote. */
+        LEARNER,
+        /** The responding manager has no connection to it. */
+        UNREACHABLE,
+        QUARANTINED
+    }
 
     /**
      * The status of one manager.
      *
-     * @param role {@code leader}, {@code follower}, {@code learner}, {@code unreachable} or {@code quarantined}
+     * @param id the manager's node ID
+     * @param name the manager's node name
+     * @param role its role in replication
+     * @param api the {@code HOST:PORT} of its REST API
+     * @param status its status as a node
      * @param supports the highest feature level that its software supports
      * @param tunnel whether it runs WireGuard; absent in the response of an older manager
      */
     public record ManagerInfo(
             NodeId id,
             NodeName name,
-            String role,
+            @TextOf(ManagerRole.class) String role,
             String api,
-            String status,
+            @TextOf(NodeInfo.Status.class) String status,
             int supports,
             @Nullable Boolean tunnel) {}
 
-    /** The Raft status of the responding manager. */
-    public record RaftInfo(String role, long term, long committed, long applied) {}
+    /**
+     * The Raft status of the responding manager.
+     *
+     * @param role its role in the current term
+     * @param term the current election term
+     * @param committed the index of the last log entry known to be committed
+     * @param applied the index of the last log entry applied to the state
+     */
+    public record RaftInfo(
+            @TextOf(RaftMemberStatus.Role.class) String role, long term, long committed, long applied) {}
 }

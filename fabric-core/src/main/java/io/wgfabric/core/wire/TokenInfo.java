@@ -5,6 +5,7 @@ import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TextOf;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.Node;
@@ -12,7 +13,6 @@ import io.wgfabric.api.security.Token;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.SortedSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,15 +20,27 @@ import org.jspecify.annotations.Nullable;
 /**
  * A join token as shown to operators, without its secret.
  *
- * @param state the {@link Token.State} in lower case with dashes
+ * @param id the token's public ID, which cannot be used to join
+ * @param role the role of the nodes that join
+ * @param state whether the token can be used now
+ * @param created when the token was issued
+ * @param notBefore when the token becomes valid
+ * @param expires when the token stops being valid
  * @param uses the maximum number of joins; 0 for unlimited
+ * @param used the number of joins so far
+ * @param tags the tags that each joining node gets
+ * @param address the fixed overlay address of the joining node; absent if it is allocated from the pools
+ * @param ephemeral whether joining nodes are removed automatically after they go offline
+ * @param revoked when the token was revoked; absent if it was not
  * @param nodes the current members that joined with the token
+ * @param needsApproval whether joining nodes await an operator's approval
+ * @param graceSeconds how long ephemeral nodes may be offline before they are removed; absent for the default
  * @param name the name that the token assigns; absent if nodes choose their own
  */
 public record TokenInfo(
         TokenId id,
-        String role,
-        String state,
+        @TextOf(NodeRole.class) String role,
+        @TextOf(Token.State.class) String state,
         Instant created,
         Instant notBefore,
         Instant expires,
@@ -47,7 +59,7 @@ public record TokenInfo(
         return new TokenInfo(
                 token.id(),
                 token.role().text(),
-                token.stateAt(now).name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                token.stateAt(now).text(),
                 token.created(),
                 token.notBefore(),
                 token.expires(),
@@ -63,7 +75,14 @@ public record TokenInfo(
                 token.name());
     }
 
-    /** A node that joined with a token. {@code removed} is null while the node is still a member. */
+    /**
+     * A node that joined with a token.
+     *
+     * @param id the node's permanent ID
+     * @param name the node's latest name
+     * @param joined when the node joined the cluster
+     * @param removed when the node was removed; null while it is still a member
+     */
     public record JoinedNode(
             NodeId id,
             NodeName name,
@@ -88,7 +107,7 @@ public record TokenInfo(
     }
 
     /**
-     * The response to a request for a single token.
+     * A join token without its secret, and the nodes that joined with it.
      *
      * @param lineage all nodes that joined with it, including removed ones that still have a tombstone
      * @param stale true if no quorum confirmed the read; otherwise absent
@@ -99,11 +118,11 @@ public record TokenInfo(
             @Nullable Boolean stale) {}
 
     /**
-     * The response to a request that creates a join token. The token's secret appears nowhere else.
+     * A newly created join token. The token's secret appears nowhere else.
      *
      * @param token the secret token string
      * @param joinCommand the command to run on the joining host, or the link to open on a device
-     * @param qr that link as an SVG QR code; absent for other roles
+     * @param qr the link for a device as an SVG QR code; absent for other roles
      */
     public record CreateTokenResponse(
             @JsonUnwrapped TokenInfo row,

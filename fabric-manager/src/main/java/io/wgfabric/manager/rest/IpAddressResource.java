@@ -62,9 +62,6 @@ final class IpAddressResource {
 
     void addPool(RestExchange exchange) {
         Prefix pool = exchange.parseBody(AddPoolRequest.class).pool();
-        if (pool == null) {
-            throw invalid("field 'pool' must be a prefix such as 10.81.0.0/16");
-        }
         support.respondToCommand(
                 exchange,
                 new Command.AddPool(pool),
@@ -76,9 +73,6 @@ final class IpAddressResource {
         ReserveAddressRequest body = exchange.parseBody(ReserveAddressRequest.class);
         Address address = body.address();
         NodeName name = body.name();
-        if (address == null || name == null) {
-            throw invalid("fields 'address' and 'name' are required to reserve an address for a node");
-        }
         support.respondToCommand(exchange, new Command.ReserveAddress(address, name), 201, view -> row(view, address));
     }
 

@@ -1,6 +1,5 @@
 package io.wgfabric.manager.rest;
 
-import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated;
 
 import io.wgfabric.api.Cluster;
@@ -47,13 +46,9 @@ final class MeshSettingsResource {
     }
 
     private static MeshSettings parseSettings(MeshSettingsRequest body) {
-        String topology = body.topology();
-        if (topology == null) {
-            throw invalid("field 'topology' is required and must be mesh or hub");
-        }
         Long seconds = body.rotateEverySeconds();
         Duration rotateEvery = seconds == null ? null : Duration.ofSeconds(seconds);
-        return validated(() -> new MeshSettings(Topology.parse(topology), rotateEvery));
+        return validated(() -> new MeshSettings(Topology.parse(body.topology()), rotateEvery));
     }
 
     private MeshResponse toResponse(FabricStateView view) {

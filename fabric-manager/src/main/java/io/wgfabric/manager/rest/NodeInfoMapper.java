@@ -11,6 +11,7 @@ import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.presence.NodePresenceTracker.LastHeartbeat;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.NodeInfo.NodeStatus;
+import io.wgfabric.core.wire.NodeInfo.Status;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
@@ -19,9 +20,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the REST API representation of a node. Combines the replicated state with the node's heartbeats. */
 final class NodeInfoMapper {
-    static final String PENDING = "pending";
-    static final String QUARANTINED = "quarantined";
-
     private NodeInfoMapper() {}
 
     static NodeInfo of(Node node, RestApiDependencies context, @Nullable Boolean stale) {
@@ -41,7 +39,8 @@ final class NodeInfoMapper {
     }
 
     static NodeInfo of(RemovedNode removed) {
-        NodeStatus status = new NodeStatus("removed", removed.removed(), removed.cause(), describeActor(removed.by()));
+        NodeStatus status =
+                new NodeStatus(Status.REMOVED.text(), removed.removed(), removed.cause(), describeActor(removed.by()));
         return NodeInfo.of(removed.node(), status, null, null, null, null);
     }
 
@@ -56,7 +55,7 @@ final class NodeInfoMapper {
         boolean live =
                 session.filter(last -> last.isLive(context.presence().now())).isPresent();
         NodeStatus status = new NodeStatus(
-                live ? "online" : "offline",
+                (live ? Status.ONLINE : Status.OFFLINE).text(),
                 handshake == null ? node.status().since() : handshake,
                 live ? "active session with a gateway" : "no session with a gateway",
                 null);
@@ -120,8 +119,8 @@ final class NodeInfoMapper {
     static String status(Node node, NodePresenceTracker presence) {
         return switch (node.state()) {
             case ACTIVE -> presence.status(node.id()).name().toLowerCase(Locale.ROOT);
-            case PENDING -> PENDING;
-            case QUARANTINED -> QUARANTINED;
+            case PENDING -> Status.PENDING.text();
+            case QUARANTINED -> Status.QUARANTINED.text();
         };
     }
 }

@@ -238,7 +238,7 @@ final class NodeResource {
     void quarantine(RestExchange exchange) {
         QuarantineRequest body = exchange.parseBody(QuarantineRequest.class);
         String reason = body.reason();
-        if (reason == null || reason.isBlank()) {
+        if (reason.isBlank()) {
             throw invalid("field 'reason' is required to quarantine a node");
         }
         Long seconds = body.seconds();

@@ -11,6 +11,7 @@ import static io.wgfabric.manager.rest.routing.AccessRequirement.OPERATOR;
 import static io.wgfabric.manager.rest.routing.AccessRequirement.PENDING;
 import static io.wgfabric.manager.rest.routing.AccessRequirement.RENEWING;
 import static io.wgfabric.manager.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.rest.routing.ApiParameter.path;
 import static io.wgfabric.manager.rest.routing.ApiRoute.DELETE;
 import static io.wgfabric.manager.rest.routing.ApiRoute.GET;
 import static io.wgfabric.manager.rest.routing.ApiRoute.POST;
@@ -18,15 +19,18 @@ import static io.wgfabric.manager.rest.routing.ApiRoute.PUT;
 
 import io.wgfabric.agent.relay.RelayFrame;
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.wire.AddressAllocationInfo;
 import io.wgfabric.core.wire.AgentlessDeviceMessages;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.ApiResponses;
-import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.CaBundle;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.core.wire.CertificateResponse;
@@ -47,10 +51,12 @@ import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore;
-import io.wgfabric.manager.rest.openapi.OpenApiGenerator;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
+import io.wgfabric.manager.rest.routing.ApiParameter;
 import io.wgfabric.manager.rest.routing.ApiRoute;
+import io.wgfabric.manager.rest.routing.ApiTag;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.rest.routing.OpenApiDocument;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
@@ -59,8 +65,15 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
-/** Declares all REST routes with their handlers, request and response types, and allowed callers. */
+/**
+ * Declares all REST routes with their handlers, request and response types, and allowed callers. After a change, run
+ * {@code GeneratedReferenceTest} with {@code -Ddocs.update} to regenerate the OpenAPI document.
+ */
 final class RestRouteTable {
+    private static final ApiParameter NODE_ID = path("id", String.class, "ID or name of the node.");
+    private static final ApiParameter TOKEN_ID = path("id", TokenId.class, "ID of the token, not the token itself.");
+    private static final ApiParameter KEY_TYPE = path("key", SigningKeyType.class, "Type of the signing key.");
+
     private final NetmapStreamResource watches;
     private final RelayResource relay;
     private final NodeResource nodes;
@@ -79,8 +92,6 @@ final class RestRouteTable {
     private final CertificateResource certificates;
     private final WebUiSessionResource sessions;
     private final ManagerMetrics metrics;
-    private final List<ApiRoute> table;
-    private final byte[] openApiDocument;
 
     RestRouteTable(
             RestApiDependencies context,
@@ -109,25 +120,25 @@ final class RestRouteTable {
         devices = new AgentlessDeviceResource(context, support);
         certificates = new CertificateResource(context);
         sessions = new WebUiSessionResource(context, support, auth, sessionStore, oidc);
-        table = Stream.concat(apiRoutes().stream(), WebUiAssets.routes().stream())
-                .toList();
-        openApiDocument = Json.mapper().writeValueAsBytes(OpenApiGenerator.document(table, BuildVersion.text()));
     }
 
-    private List<ApiRoute> apiRoutes() {
+    List<ApiRoute> apiRoutes() {
         return List.of(
                 route(POST, "/v1/join", joins::join, ANYONE)
-                        .withSummary("Joins a node with a join token and returns its certificate and netmap.")
+                        .named(ApiTag.AGENT, "joinCluster")
+                        .describedAs("Joins a node with a join token and returns its certificate and netmap.")
                         .accepts(JoinRequest.class)
                         .returns(JoinResponse.class)
                         // The request ID in the body makes this idempotent.
                         .withoutIdempotencyKey()
                         .failsWith(403, 404, 409),
                 route(GET, "/v1/netmap", nodes::netmap, NODE)
-                        .withSummary("Returns the signed netmap as a compact JWS.")
+                        .named(ApiTag.AGENT, "getNetmap")
+                        .describedAs("Returns the signed netmap as a compact JWS.")
                         .produces("application/jose"),
                 route(GET, "/v1/watch", watches::watch, NODE, PENDING)
-                        .withSummary("Streams netmap updates as JSON lines.")
+                        .named(ApiTag.AGENT, "watchNetmap")
+                        .describedAs("Streams netmap updates as JSON lines.")
                         .query(
                                 "epoch",
                                 long.class,
@@ -145,7 +156,8 @@ final class RestRouteTable {
                                         + " otherwise it sends a full netmap.")
                         .produces("application/x-ndjson"),
                 route(POST, "/v1/heartbeat", nodes::heartbeat, NODE, PENDING)
-                        .withSummary(
+                        .named(ApiTag.AGENT, "sendHeartbeat")
+                        .describedAs(
                                 "Records a heartbeat. Returns the node's WireGuard endpoint as this manager sees it.")
                         .query("rest", boolean.class, "Set to true to request a longer interval between heartbeats.")
                         .query("quiet", boolean.class, "With rest, also request fewer keepalives on the watch stream.")
@@ -154,102 +166,145 @@ final class RestRouteTable {
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/relay/key", relay::key, NODE)
-                        .withSummary("Returns the key with which the node registers with relays over UDP.")
+                        .named(ApiTag.AGENT, "getRelayKey")
+                        .describedAs("Returns the key with which the node registers with relays over UDP.")
                         .returns(RelayKeyResponse.class),
                 route(GET, RelayFrame.HTTP_PATH, relay::receive, NODE)
-                        .withSummary(
+                        .named(ApiTag.AGENT, "receiveRelayFrames")
+                        .describedAs(
                                 "Streams the encrypted packets that other nodes send to this node through the relay.")
                         .produces(ApiRoute.BINARY),
                 route(POST, RelayFrame.HTTP_PATH, relay::send, NODE)
-                        .withSummary("Relays encrypted packets to other nodes.")
+                        .named(ApiTag.AGENT, "sendRelayFrames")
+                        .describedAs("Relays encrypted packets to other nodes.")
                         .accepts(byte[].class)
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/nodes", nodes::list, VIEWER, MANAGER)
-                        .withSummary("Lists nodes, ordered by ID.")
+                        .named(ApiTag.NODES, "listNodes")
+                        .describedAs("Lists nodes, ordered by ID.")
                         .query("all", boolean.class, "Include removed nodes.")
                         .returnsPage(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}", nodes::show, VIEWER, MANAGER, ITSELF, PENDING)
-                        .withSummary("Returns a node by ID or name.")
+                        .named(ApiTag.NODES, "getNode")
+                        .describedAs("Returns a node by ID or name.")
+                        .parameter(NODE_ID)
                         .query("all", boolean.class, "Return the node even if it was removed.")
                         .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/pairs", pairs::listForNode, VIEWER, MANAGER, ITSELF)
-                        .withSummary(
+                        .named(ApiTag.MESH, "listNodeTunnels")
+                        .describedAs(
                                 "Lists a node's tunnels that are not idle, as reported by that node, ordered by peer ID.")
+                        .parameter(NODE_ID)
                         .returnsPage(ApiResponses.PairInfo.class),
                 route(POST, "/v1/nodes/{id}/probe", pairs::probe, VIEWER, MANAGER)
-                        .withSummary("Makes a node ping a peer through their tunnel. Takes up to 10 seconds.")
+                        .named(ApiTag.MESH, "probeTunnel")
+                        .describedAs("Makes a node ping a peer through their tunnel. Takes up to 10 seconds.")
+                        .parameter(NODE_ID)
                         .accepts(ProbeMessages.ProbeRequest.class)
                         .returns(ProbeMessages.ProbeResponse.class)
                         .withoutIdempotencyKey(),
                 route(POST, "/v1/probe-results", pairs::recordProbeResult, NODE)
-                        .withSummary("Reports the result of a probe that the node received on its watch stream.")
+                        .named(ApiTag.AGENT, "reportProbeResult")
+                        .describedAs("Reports the result of a probe that the node received on its watch stream.")
                         .accepts(ProbeMessages.ProbeResult.class)
                         .withoutIdempotencyKey(),
                 route(DELETE, "/v1/nodes/{id}", nodes::remove, OPERATOR, MANAGER, LEAVING)
-                        .withSummary("Permanently removes a node and revokes its join token."
+                        .named(ApiTag.NODES, "removeNode")
+                        .describedAs("Permanently removes a node and revokes its join token."
                                 + " A node can also call this to leave the cluster.")
-                        .query("reason", String.class, "Reason for the removal.")
+                        .parameter(NODE_ID)
+                        .query("reason", String.class, "Reason for the removal, shown as the cause of the status.")
                         .query("keep-token", boolean.class, "Remove the node but keep its join token valid."),
                 route(POST, "/v1/nodes/{id}/keys", nodes::publishKey, ITSELF)
-                        .withSummary("Publishes a node's new WireGuard public key during key rotation.")
+                        .named(ApiTag.AGENT, "publishNodeKey")
+                        .describedAs("Publishes a node's new WireGuard public key during key rotation.")
+                        .parameter(NODE_ID)
                         .accepts(ApiRequests.PublishKeyRequest.class)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/preshared-keys", nodes::presharedKeys, ITSELF)
-                        .withSummary("Returns the WireGuard preshared keys (PSKs) for the calling node's"
+                        .named(ApiTag.AGENT, "fetchPresharedKeys")
+                        .describedAs("Returns the WireGuard preshared keys (PSKs) for the calling node's"
                                 + " tunnels to the requested peers. Unknown peers are omitted.")
+                        .parameter(NODE_ID)
                         .accepts(PresharedKeyRequest.class)
                         .returns(PresharedKeyResponse.class)
                         // Read-only.
                         .withoutIdempotencyKey(),
                 route(POST, "/v1/nodes/{id}/certificate", certificates::renew, RENEWING)
-                        .withSummary("Renews a node's certificate. The node keeps its existing key pair.")
+                        .named(ApiTag.AGENT, "renewCertificate")
+                        .describedAs("Renews a node's certificate. The node keeps its existing key pair.")
+                        .parameter(NODE_ID)
                         .accepts(CertificateRequest.class)
                         .returns(CertificateResponse.class)
                         // A retry issues another certificate with its own serial number, and either one works.
                         .withoutIdempotencyKey(),
                 route(PUT, "/v1/nodes/{id}/reach", nodes::updateEndpoints, ITSELF)
-                        .withSummary("Updates the endpoints at which a node is reachable.")
+                        .named(ApiTag.AGENT, "updateEndpoints")
+                        .describedAs("Updates the endpoints at which a node is reachable.")
+                        .parameter(NODE_ID)
                         .accepts(ApiRequests.UpdateEndpointsRequest.class)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/rotate", nodes::rotate, OPERATOR, MANAGER, ITSELF)
-                        .withSummary("Starts a rotation of a node's WireGuard keys.")
+                        .named(ApiTag.NODES, "rotateNodeKeys")
+                        .describedAs("Starts a rotation of a node's WireGuard keys.")
+                        .parameter(NODE_ID)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/quarantine", nodes::quarantine, OPERATOR, MANAGER)
-                        .withSummary("Quarantines a node, removing it from every other node's WireGuard configuration.")
+                        .named(ApiTag.NODES, "quarantineNode")
+                        .describedAs("Quarantines a node, removing it from every other node's WireGuard configuration.")
+                        .parameter(NODE_ID)
                         .accepts(ApiRequests.QuarantineRequest.class)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/release", nodes::release, OPERATOR, MANAGER)
-                        .withSummary("Releases a node from quarantine.")
+                        .named(ApiTag.NODES, "releaseNode")
+                        .describedAs("Releases a node from quarantine.")
+                        .parameter(NODE_ID)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/approve", nodes::approve, OPERATOR, MANAGER)
-                        .withSummary("Approves a pending node, or the name that a node chose for itself.")
+                        .named(ApiTag.NODES, "approveNode")
+                        .describedAs("Approves a pending node, or the name that a node chose for itself.")
+                        .parameter(NODE_ID)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/renew", nodes::renew, OPERATOR, MANAGER)
-                        .withSummary("Readmits a node whose certificate expired too long ago to renew automatically.")
+                        .named(ApiTag.NODES, "renewNode")
+                        .describedAs("Readmits a node whose certificate expired too long ago to renew automatically.")
+                        .parameter(NODE_ID)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/name", nodes::rename, OPERATOR, MANAGER)
-                        .withSummary("Renames a node.")
+                        .named(ApiTag.NODES, "renameNode")
+                        .describedAs("Renames a node, which also changes its DNS name.")
+                        .parameter(NODE_ID)
                         .accepts(ApiRequests.RenameNodeRequest.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/tags", nodes::setTags, OPERATOR, MANAGER)
-                        .withSummary("Replaces all tags of a node.")
+                        .named(ApiTag.NODES, "setNodeTags")
+                        .describedAs("Replaces all tags of a node.")
+                        .parameter(NODE_ID)
                         .accepts(ApiRequests.SetTagsRequest.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/hub", nodes::setHub, OPERATOR, MANAGER)
-                        .withSummary("Sets whether a node is a hub, which forwards traffic"
+                        .named(ApiTag.NODES, "setNodeHub")
+                        .describedAs("Sets whether a node is a hub, which forwards traffic"
                                 + " between nodes that have no tunnel to each other.")
+                        .parameter(NODE_ID)
                         .accepts(ApiRequests.SetHubRequest.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/ipv6", nodes::setIpv6, ITSELF)
-                        .withSummary("Reports whether a node can use its IPv6 address. If not, DNS omits it.")
+                        .named(ApiTag.AGENT, "reportIpv6Support")
+                        .describedAs("Reports whether a node can use its IPv6 address. If not, DNS omits it.")
+                        .parameter(NODE_ID)
                         .accepts(ApiRequests.SetIpv6Request.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/offered-routes", nodes::advertiseRoutes, ITSELF)
-                        .withSummary("Sets the subnet routes that a node advertises.")
+                        .named(ApiTag.AGENT, "advertiseRoutes")
+                        .describedAs("Sets the subnet routes that a node advertises.")
+                        .parameter(NODE_ID)
                         .accepts(ApiRequests.SetRoutesRequest.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/routes", nodes::approveRoutes, OPERATOR, MANAGER)
-                        .withSummary("Replaces the approved subset of a node's advertised subnet routes.")
+                        .named(ApiTag.NODES, "approveRoutes")
+                        .describedAs("Replaces the approved subset of a node's advertised subnet routes.")
+                        .parameter(NODE_ID)
                         .query(
                                 "same-site",
                                 boolean.class,
@@ -257,200 +312,257 @@ final class RestRouteTable {
                         .accepts(ApiRequests.SetRoutesRequest.class)
                         .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
-                        .withSummary("Returns the WireGuard keys for a node's tunnels to agentless devices.")
+                        .named(ApiTag.AGENT, "getGatewayKeys")
+                        .describedAs("Returns the WireGuard keys for a node's tunnels to agentless devices.")
+                        .parameter(NODE_ID)
                         .returns(AgentlessDeviceMessages.GatewayKeys.class),
                 route(POST, "/v1/devices", devices::add, OPERATOR, MANAGER)
-                        .withSummary(
+                        .named(ApiTag.DEVICES, "addDevice")
+                        .describedAs(
                                 "Adds a device (a node without an agent). Its configuration file is returned only once.")
                         .accepts(AgentlessDeviceMessages.AddDeviceRequest.class)
                         .returns(201, AgentlessDeviceMessages.AddDeviceResponse.class),
                 route(POST, "/v1/devices/join", devices::join, ANYONE)
-                        .withSummary("Adds a device (an agentless WireGuard client) using a join token.")
+                        .named(ApiTag.DEVICES, "joinDevice")
+                        .describedAs("Adds a device (an agentless WireGuard client) using a join token.")
                         .accepts(AgentlessDeviceMessages.DeviceJoinRequest.class)
                         .returns(201, AgentlessDeviceMessages.AddDeviceResponse.class)
                         .withoutIdempotencyKey()
                         .failsWith(403, 409),
                 route(POST, "/v1/devices/import", devices::importServer, ADMIN, MANAGER)
-                        .withSummary("Migrates an existing WireGuard server into the cluster."
+                        .named(ApiTag.DEVICES, "importDevices")
+                        .describedAs("Migrates an existing WireGuard server into the cluster."
                                 + " Its clients are added as agentless devices.")
                         .accepts(AgentlessDeviceMessages.DeviceImportRequest.class)
                         .withoutIdempotencyKey()
                         .returns(AgentlessDeviceMessages.GatewayList.class),
                 route(GET, "/v1/gateways", devices::listGateways, VIEWER, MANAGER)
-                        .withSummary("Returns the gateways (nodes that accept agentless WireGuard clients)"
+                        .named(ApiTag.DEVICES, "getGateways")
+                        .describedAs("Returns the gateways (nodes that accept agentless WireGuard clients)"
                                 + " and the endpoint that those clients connect to.")
                         .returns(AgentlessDeviceMessages.GatewayList.class),
                 route(PUT, "/v1/gateways", devices::setGateways, ADMIN, MANAGER)
-                        .withSummary("Configures the gateways (nodes that accept agentless WireGuard clients).")
+                        .named(ApiTag.DEVICES, "setGateways")
+                        .describedAs("Configures the gateways (nodes that accept agentless WireGuard clients).")
                         .accepts(AgentlessDeviceMessages.SetGatewaysRequest.class)
                         .withoutIdempotencyKey()
                         .returns(AgentlessDeviceMessages.GatewayList.class),
                 route(GET, "/v1/mesh", mesh::show, VIEWER, MANAGER)
-                        .withSummary("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
+                        .named(ApiTag.MESH, "getMeshSettings")
+                        .describedAs("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/mesh/pairs", pairs::listForMesh, VIEWER, MANAGER)
-                        .withSummary("Lists each node's tunnels that are not idle: 'PEER HANDSHAKE_SECONDS' (direct),"
-                                + " 'PEER udp|tls RELAY', 'PEER via HUB' or 'PEER -' (unreachable).")
+                        .named(ApiTag.MESH, "listTunnelReports")
+                        .describedAs(
+                                "Lists each node's tunnels that are not idle, in compact form, ordered by node ID.")
                         .returnsPage(ApiResponses.NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::update, ADMIN)
-                        .withSummary("Updates the topology and the automatic key rotation interval.")
+                        .named(ApiTag.MESH, "setMeshSettings")
+                        .describedAs("Updates the topology and the automatic key rotation interval.")
                         .accepts(ApiRequests.MeshSettingsRequest.class)
                         .returns(ApiResponses.MeshResponse.class),
                 route(PUT, "/v1/mesh/preshared-keys", mesh::setPresharedKeys, ADMIN)
-                        .withSummary("Enables or disables a separate WireGuard preshared key (PSK) for"
+                        .named(ApiTag.MESH, "setPresharedKeys")
+                        .describedAs("Enables or disables a separate WireGuard preshared key (PSK) for"
                                 + " each pair of nodes. This rotates the keys of every node.")
                         .accepts(ApiRequests.SetPresharedKeysRequest.class)
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/policy", policies::show, VIEWER, MANAGER)
-                        .withSummary("Returns the access policy and the nodes that do not enforce it.")
+                        .named(ApiTag.POLICY, "getPolicy")
+                        .describedAs("Returns the access policy and the nodes that do not enforce it.")
                         .returns(ApiResponses.PolicyResponse.class),
                 route(PUT, "/v1/policy", policies::set, ADMIN)
-                        .withSummary("Sets the access policy if its embedded tests pass.")
+                        .named(ApiTag.POLICY, "setPolicy")
+                        .describedAs("Sets the access policy if its embedded tests pass.")
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .accepts(AccessPolicy.class)
                         .returns(ApiResponses.PolicyImpact.class),
                 route(DELETE, "/v1/policy", policies::remove, ADMIN)
-                        .withSummary("Removes the access policy, allowing all traffic between nodes.")
+                        .named(ApiTag.POLICY, "removePolicy")
+                        .describedAs("Removes the access policy, allowing all traffic between nodes.")
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .returns(ApiResponses.PolicyImpact.class),
                 route(POST, "/v1/policy/test", policies::test, VIEWER, MANAGER)
-                        .withSummary("Previews the effect of an access policy without applying it.")
+                        .named(ApiTag.POLICY, "testPolicy")
+                        .describedAs("Previews the effect of an access policy without applying it.")
                         .accepts(AccessPolicy.class)
                         .returns(ApiResponses.PolicyImpact.class)
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/policy/explain", policies::explain, VIEWER, MANAGER)
-                        .withSummary("Explains whether a connection is allowed, and by which rule.")
-                        .query("from", String.class, "Source of the connection: a node name, ID or address.")
-                        .query(
+                        .named(ApiTag.POLICY, "explainConnection")
+                        .describedAs("Explains whether a connection is allowed, and by which rule.")
+                        .requiredQuery("from", String.class, "Source of the connection: a node name, ID or address.")
+                        .requiredQuery(
                                 "to",
                                 String.class,
                                 "Destination: a node name, ID or address, a routed address or subnet, or 'internet'.")
-                        .query("port", String.class, "Protocol and port, e.g. tcp/5432, udp/53 or icmp.")
+                        .requiredQuery("port", PortRange.class, "Protocol and port, e.g. tcp/5432, udp/53 or icmp.")
                         .returns(ApiResponses.PolicyExplanation.class),
                 route(GET, "/v1/policy/versions", policies::listVersions, VIEWER, MANAGER)
-                        .withSummary("Lists recent versions of the access policy, with the active one last.")
+                        .named(ApiTag.POLICY, "listPolicyVersions")
+                        .describedAs("Lists recent versions of the access policy, with the active one last.")
                         .returns(ApiResponses.PolicyVersionsResponse.class),
                 route(GET, "/v1/dns", dns::list, VIEWER, MANAGER)
-                        .withSummary("Returns the cluster's DNS domain and records.")
+                        .named(ApiTag.DNS, "getDnsSettings")
+                        .describedAs("Returns the cluster's DNS domain and records.")
                         .returns(ApiResponses.DnsResponse.class),
                 route(POST, "/v1/dns/records", dns::add, OPERATOR, MANAGER)
-                        .withSummary("Adds a custom DNS record.")
+                        .named(ApiTag.DNS, "addDnsRecord")
+                        .describedAs("Adds a custom DNS record.")
                         .accepts(ApiRequests.AddDnsRecordRequest.class)
                         .returns(ApiResponses.DnsResponse.class),
                 route(DELETE, "/v1/dns/records/{name}", dns::remove, OPERATOR, MANAGER)
-                        .withSummary("Removes all custom DNS records that have the given name.")
+                        .named(ApiTag.DNS, "removeDnsRecords")
+                        .describedAs("Removes all custom DNS records that have the given name.")
+                        .parameter(path("name", NodeName.class, "Name of the records, without the domain."))
                         .returns(ApiResponses.DnsResponse.class),
                 route(PUT, "/v1/dns/domain", dns::setDomain, ADMIN)
-                        .withSummary("Sets the cluster's DNS domain.")
+                        .named(ApiTag.DNS, "setDnsDomain")
+                        .describedAs("Sets the cluster's DNS domain.")
                         .accepts(ApiRequests.SetDomainRequest.class)
                         .returns(ApiResponses.DnsResponse.class),
                 route(PUT, "/v1/dns/upstreams", dns::setUpstream, ADMIN)
-                        .withSummary("Sets the DNS servers that resolve a private domain."
+                        .named(ApiTag.DNS, "setDnsUpstream")
+                        .describedAs("Sets the DNS servers that resolve a private domain."
                                 + " An empty server list stops forwarding queries to them.")
                         .accepts(DnsSettings.Upstream.class)
                         .returns(ApiResponses.DnsResponse.class),
                 route(POST, "/v1/tokens", tokens::create, OPERATOR, MANAGER)
-                        .withSummary("Creates a join token. The token itself is returned only once.")
+                        .named(ApiTag.TOKENS, "createToken")
+                        .describedAs("Creates a join token. The token itself is returned only once.")
                         .accepts(CreateTokenRequest.class)
                         .returns(201, TokenInfo.CreateTokenResponse.class),
                 route(GET, "/v1/tokens", tokens::list, VIEWER, MANAGER)
-                        .withSummary("Lists join tokens, ordered by ID, without their secrets.")
+                        .named(ApiTag.TOKENS, "listTokens")
+                        .describedAs("Lists join tokens, ordered by ID, without their secrets.")
                         .returnsPage(TokenInfo.class),
                 route(GET, "/v1/tokens/{id}", tokens::show, VIEWER, MANAGER)
-                        .withSummary("Returns a join token by ID.")
+                        .named(ApiTag.TOKENS, "getToken")
+                        .describedAs("Returns a join token without its secret, and the nodes that joined with it.")
+                        .parameter(TOKEN_ID)
                         .returns(TokenInfo.TokenDetails.class),
                 route(DELETE, "/v1/tokens/{id}", tokens::revoke, OPERATOR, MANAGER)
-                        .withSummary("Revokes a join token.")
+                        .named(ApiTag.TOKENS, "revokeToken")
+                        .describedAs("Revokes a join token, so that no more nodes can join with it.")
+                        .parameter(TOKEN_ID)
                         .query("cascade", boolean.class, "Also quarantine the nodes that joined with the token.")
                         .returns(TokenInfo.class),
                 route(POST, "/v1/sealing-key/rotate", status::rotateSealingKey, ADMIN)
-                        .withSummary("Generates a new sealing key (the key that encrypts the cluster"
+                        .named(ApiTag.KEYS, "rotateSealingKey")
+                        .describedAs("Generates a new sealing key (the key that encrypts the cluster"
                                 + " secrets) and re-encrypts the secrets with it.")
                         .returns(ApiResponses.SealingKeyRotationResponse.class),
                 route(POST, "/v1/time", status::setTime, ADMIN)
-                        .withSummary("Corrects the cluster's recorded time. Use this after fixing a manager's clock.")
+                        .named(ApiTag.CLUSTER, "resetClusterTime")
+                        .describedAs("Corrects the cluster's recorded time. Use this after fixing a manager's clock.")
                         .returns(ApiResponses.SetTimeResponse.class),
                 route(POST, "/v1/operators", operators::create, ADMIN, MANAGER)
-                        .withSummary("Creates an API credential for a person or program."
+                        .named(ApiTag.OPERATORS, "createOperator")
+                        .describedAs("Creates an API credential for a person or program."
                                 + " The caller generates the secret and sends only its hash.")
                         .accepts(ApiRequests.CreateOperatorRequest.class)
                         .returns(201, CreateOperatorResponse.class),
                 route(GET, "/v1/operators", operators::list, VIEWER, MANAGER)
-                        .withSummary("Lists operator credentials, ordered by ID.")
+                        .named(ApiTag.OPERATORS, "listOperators")
+                        .describedAs("Lists operator credentials, ordered by ID.")
                         .returnsPage(OperatorInfo.class),
                 route(DELETE, "/v1/operators/{operator}", operators::revoke, ADMIN)
-                        .withSummary("Revokes an operator credential by ID or name."),
+                        .named(ApiTag.OPERATORS, "revokeOperator")
+                        .describedAs("Revokes an operator credential by ID or name.")
+                        .parameter(path("operator", String.class, "ID or name of the operator.")),
                 route(GET, "/v1/identity-provider", operators::showProvider, VIEWER, MANAGER)
-                        .withSummary("Returns the identity provider settings and the mapping from groups to roles.")
+                        .named(ApiTag.OPERATORS, "getIdentityProvider")
+                        .describedAs("Returns the identity provider settings and the mapping from groups to roles.")
                         .returns(ApiResponses.IdentityProviderResponse.class),
                 route(PUT, "/v1/identity-provider", operators::setProvider, ADMIN)
-                        .withSummary("Sets the identity provider. Role changes apply"
+                        .named(ApiTag.OPERATORS, "setIdentityProvider")
+                        .describedAs("Sets the identity provider. Role changes apply"
                                 + " immediately, including to open sessions.")
                         .accepts(ApiRequests.IdentityProviderSettings.class)
                         .returns(ApiResponses.IdentityProviderResponse.class),
                 route(DELETE, "/v1/identity-provider", operators::removeProvider, ADMIN)
-                        .withSummary("Removes the identity provider, revoking access for all its users.")
+                        .named(ApiTag.OPERATORS, "removeIdentityProvider")
+                        .describedAs("Removes the identity provider, revoking access for all its users.")
                         .returns(ApiResponses.IdentityProviderResponse.class),
                 route(GET, "/v1/ca", signing::caBundle, VIEWER, MANAGER)
-                        .withSummary("Returns the cluster's CA certificates.")
+                        .named(ApiTag.KEYS, "getCaBundle")
+                        .describedAs("Returns the cluster's CA certificates.")
                         .returns(CaBundle.class),
                 route(GET, "/v1/signing-keys", signing::list, VIEWER, MANAGER)
-                        .withSummary("Lists the keys that sign join tokens, netmaps and certificates.")
+                        .named(ApiTag.KEYS, "listSigningKeys")
+                        .describedAs("Lists the keys that sign join tokens, netmaps and certificates.")
                         .returnsPage(SigningKeyInfo.class),
                 route(POST, "/v1/signing-keys/{key}/rotate", signing::rotate, ADMIN)
-                        .withSummary("Starts a signing key rotation, which then completes automatically.")
+                        .named(ApiTag.KEYS, "rotateSigningKey")
+                        .describedAs("Starts a signing key rotation, which then completes automatically.")
+                        .parameter(KEY_TYPE)
                         .returns(SigningKeyInfo.class),
                 route(POST, "/v1/signing-keys/{key}/retire", signing::retire, ADMIN)
-                        .withSummary("Retires the old signing key immediately, invalidating everything it signed.")
+                        .named(ApiTag.KEYS, "retireSigningKey")
+                        .describedAs("Retires the old signing key immediately, invalidating everything it signed.")
+                        .parameter(KEY_TYPE)
                         .accepts(ApiRequests.RetireKeyRequest.class)
                         .returns(SigningKeyInfo.class),
                 route(GET, "/v1/ipam/pools", addresses::listPools, VIEWER, MANAGER)
-                        .withSummary("Lists the address pools.")
+                        .named(ApiTag.IPAM, "listPools")
+                        .describedAs("Lists the address pools with their usage.")
                         .returnsPage(PoolUsage.class),
                 route(POST, "/v1/ipam/pools", addresses::addPool, ADMIN)
-                        .withSummary("Adds an address pool.")
+                        .named(ApiTag.IPAM, "addPool")
+                        .describedAs("Adds a pool from which nodes get their overlay addresses.")
                         .accepts(ApiRequests.AddPoolRequest.class)
                         .returns(201, PoolUsage.class),
                 route(GET, "/v1/ipam/addresses", addresses::listAddresses, VIEWER, MANAGER)
-                        .withSummary("Lists the addresses that are leased, reserved or in cool-down (recently"
+                        .named(ApiTag.IPAM, "listAddresses")
+                        .describedAs("Lists the addresses that are leased, reserved or in cool-down (recently"
                                 + " released and not yet reusable), in ascending order.")
                         .returnsPage(AddressAllocationInfo.class),
                 route(POST, "/v1/ipam/reservations", addresses::reserve, OPERATOR, MANAGER)
-                        .withSummary("Reserves an address for a node name.")
+                        .named(ApiTag.IPAM, "reserveAddress")
+                        .describedAs("Reserves an address for a node name.")
                         .accepts(ApiRequests.ReserveAddressRequest.class)
                         .returns(201, AddressAllocationInfo.class),
                 route(DELETE, "/v1/ipam/addresses/{address}", addresses::release, OPERATOR, MANAGER)
-                        .withSummary("Frees an IP address that is reserved or still waiting to be reused.")
+                        .named(ApiTag.IPAM, "releaseAddress")
+                        .describedAs("Frees an IP address that is reserved or still waiting to be reused.")
+                        .parameter(path("address", Address.class, "Overlay address to release."))
                         .returns(AddressAllocationInfo.class),
                 route(GET, "/v1/sign-in", sessions::signInOptions, ANYONE)
-                        .withSummary("Returns the caller's sign-in status and the single sign-on settings.")
+                        .named(ApiTag.SESSIONS, "getSignInOptions")
+                        .describedAs("Returns the caller's sign-in status and the single sign-on settings.")
                         .query("begin", String.class, "Use begin=browser to start single sign-on in a web browser.")
                         .returns(ApiResponses.SignInOptions.class)
                         .failsWith(424),
                 route(POST, "/v1/sign-in", sessions::redeem, ANYONE)
-                        .withSummary(
+                        .named(ApiTag.SESSIONS, "signIn")
+                        .describedAs(
                                 "Signs in to the web UI with the code from a sign-in link or the identity provider.")
                         .accepts(ApiRequests.SignInRequest.class)
                         .returns(201, ApiResponses.SessionInfo.class)
                         .withoutIdempotencyKey()
                         .failsWith(401, 424),
                 route(POST, "/v1/sign-in/links", sessions::createLink, VIEWER)
-                        .withSummary("Creates a single-use link that signs the caller in to this manager's web UI.")
+                        .named(ApiTag.SESSIONS, "createSignInLink")
+                        .describedAs("Creates a single-use link that signs the caller in to this manager's web UI.")
                         .returns(201, ApiResponses.SignInLink.class)
                         .withoutIdempotencyKey(),
                 route(POST, "/v1/session", sessions::open, VIEWER)
-                        .withSummary("Signs the caller in to the web UI by setting a session cookie.")
+                        .named(ApiTag.SESSIONS, "createSession")
+                        .describedAs("Signs the caller in to the web UI by setting a session cookie.")
                         .returns(201, ApiResponses.SessionInfo.class)
                         // Each request opens a new session.
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/session", sessions::show, VIEWER)
-                        .withSummary("Returns the current session.")
+                        .named(ApiTag.SESSIONS, "getSession")
+                        .describedAs("Returns the current session.")
                         .returns(ApiResponses.SessionInfo.class),
                 route(DELETE, "/v1/session", sessions::close, VIEWER)
-                        .withSummary("Signs out of the current session.")
+                        .named(ApiTag.SESSIONS, "signOut")
+                        .describedAs("Signs out of the current session.")
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/status", status::status, VIEWER, NODE)
-                        .withSummary("Returns a summary of the cluster status.")
+                        .named(ApiTag.CLUSTER, "getStatus")
+                        .describedAs("Returns a summary of the cluster status.")
                         .query(
                                 "exact",
                                 boolean.class,
@@ -459,10 +571,12 @@ final class RestRouteTable {
                         .returns(StatusResponse.class),
                 // Managers already hold the full state and the sealing key.
                 route(GET, "/v1/backup", backups::backup, ADMIN, MANAGER)
-                        .withSummary("Returns an encrypted backup of the latest cluster state.")
+                        .named(ApiTag.CLUSTER, "downloadBackup")
+                        .describedAs("Returns an encrypted backup of the latest cluster state.")
                         .produces("application/octet-stream"),
                 route(GET, "/v1/audit", status::audit, VIEWER, MANAGER)
-                        .withSummary(
+                        .named(ApiTag.CLUSTER, "listAuditEntries")
+                        .describedAs(
                                 "Returns a page of the audit log: the entries after a cursor, or the latest entries.")
                         .query(
                                 "nodes",
@@ -473,17 +587,21 @@ final class RestRouteTable {
                         .query("after", long.class, "Return the entries after this entry number.")
                         .returns(ApiResponses.AuditPage.class),
                 route(GET, "/healthz", status::liveness, ANYONE)
-                        .withSummary("Liveness check: succeeds unless a fatal error has stopped this manager's"
+                        .named(ApiTag.MONITORING, "checkLiveness")
+                        .describedAs("Liveness check: succeeds unless a fatal error has stopped this manager's"
                                 + " Raft replica.")
                         .returns(ApiResponses.HealthResponse.class),
                 route(GET, "/readyz", status::readiness, ANYONE)
-                        .withSummary("Readiness check: succeeds if this manager can serve requests.")
+                        .named(ApiTag.MONITORING, "checkReadiness")
+                        .describedAs("Readiness check: succeeds if this manager can serve requests.")
                         .returns(ApiResponses.HealthResponse.class),
-                route(GET, OpenApiGenerator.PATH, this::serveOpenApi, ANYONE)
-                        .withSummary("Returns this OpenAPI document.")
+                route(GET, OpenApiDocument.PATH, OpenApiDocument::serve, ANYONE)
+                        .named(ApiTag.CLUSTER, "getApiSpecification")
+                        .describedAs("Returns this OpenAPI document.")
                         .returns(JsonNode.class),
                 route(GET, "/metrics", this::serveMetrics, VIEWER, MANAGER, LOOPBACK)
-                        .withSummary("Returns this manager's Prometheus metrics.")
+                        .named(ApiTag.MONITORING, "getMetrics")
+                        .describedAs("Returns this manager's Prometheus metrics.")
                         .produces("text/plain"));
     }
 
@@ -497,7 +615,8 @@ final class RestRouteTable {
     }
 
     List<ApiRoute> all() {
-        return table;
+        return Stream.concat(apiRoutes().stream(), WebUiAssets.routes().stream())
+                .toList();
     }
 
     String managerApis() {
@@ -507,9 +626,5 @@ final class RestRouteTable {
     private void serveMetrics(RestExchange exchange) {
         exchange.sendBytes(
                 "text/plain; version=0.0.4; charset=utf-8", metrics.scrape().getBytes(StandardCharsets.UTF_8));
-    }
-
-    private void serveOpenApi(RestExchange exchange) {
-        exchange.sendBytes(ApiRoute.JSON, openApiDocument);
     }
 }

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -100,6 +101,11 @@ public final class RestService implements RequestHandler, AutoCloseable {
     /** Returns the relay, which this service closes. It accepts only HTTP until it is made to listen on UDP. */
     public Relay relay() {
         return relay;
+    }
+
+    /** Returns the routes that the OpenAPI document describes: all but the files of the web UI. */
+    List<ApiRoute> apiRoutes() {
+        return routes.apiRoutes();
     }
 
     public RestApiDependencies context() {

@@ -1,6 +1,5 @@
 package io.wgfabric.manager.rest;
 
-import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated;
 
 import io.wgfabric.api.FabricStateView;
@@ -12,6 +11,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.wire.ApiRequests.RetireKeyRequest;
 import io.wgfabric.core.wire.CaBundle;
 import io.wgfabric.core.wire.SigningKeyInfo;
+import io.wgfabric.core.wire.SigningKeyInfo.State;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.Comparator;
@@ -58,10 +58,7 @@ final class SigningKeyResource {
 
     void retire(RestExchange exchange) {
         SigningKeyType key = parseKey(exchange);
-        Integer generation = exchange.parseBody(RetireKeyRequest.class).generation();
-        if (generation == null) {
-            throw invalid("field 'generation' is required; use the value of 'oldest' from GET /v1/signing-keys");
-        }
+        int generation = exchange.parseBody(RetireKeyRequest.class).generation();
         respond(exchange, key, context.signing().retire(exchange.actor(), exchange.requestId(), key, generation));
     }
 
@@ -71,9 +68,9 @@ final class SigningKeyResource {
 
     private SigningKeyInfo row(SigningKeyType key, SigningKeyVersions keys, FabricStateView view) {
         Integer outdatedNodes = key == SigningKeyType.AUTHORITY ? countOutdatedNodes(keys.used(), view) : null;
-        String state = keys.isStable() ? "at-rest" : keys.used() < keys.newest() ? "next-known" : "old-kept";
+        State state = keys.isStable() ? State.AT_REST : keys.used() < keys.newest() ? State.NEXT_KNOWN : State.OLD_KEPT;
         return new SigningKeyInfo(
-                key.text(), state, keys.oldest(), keys.used(), keys.newest(), keys.since(), outdatedNodes);
+                key.text(), state.text(), keys.oldest(), keys.used(), keys.newest(), keys.since(), outdatedNodes);
     }
 
     /**

@@ -24,18 +24,19 @@ import io.wgfabric.core.wire.ApiResponses.SealingKeyRotationResponse;
 import io.wgfabric.core.wire.ApiResponses.SetTimeResponse;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.ClusterTimeInfo;
+import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
 import io.wgfabric.core.wire.StatusResponse.ManagerRef;
+import io.wgfabric.core.wire.StatusResponse.ManagerRole;
 import io.wgfabric.core.wire.StatusResponse.RaftInfo;
 import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -108,8 +109,7 @@ final class StatusResource {
                 countByStatus(context, view),
                 view.tokens().size(),
                 cluster.pools(),
-                new RaftInfo(
-                        log.role().name().toLowerCase(Locale.ROOT), log.term(), log.commitIndex(), log.appliedIndex()),
+                new RaftInfo(log.role().text(), log.term(), log.commitIndex(), log.appliedIndex()),
                 time(view, context.fabric().clock()),
                 caller.isPeer() ? null : policyProblems.detect(cluster, view),
                 BuildVersion.text());
@@ -136,31 +136,31 @@ final class StatusResource {
         return new ManagerInfo(
                 node.id(),
                 node.name(),
-                role(node, log),
+                role(node, log).text(),
                 services == null ? "" : services.api(),
                 NodeInfoMapper.status(node, context.presence()),
                 services == null ? FeatureLevels.INITIAL : services.maxFeatureLevel(),
                 context.presence().hasTunnel(node.id()));
     }
 
-    private String role(Node node, RaftMemberStatus log) {
+    private ManagerRole role(Node node, RaftMemberStatus log) {
         String member =
                 node.id().equals(context.self()) ? log.self() : node.id().text();
         if (!node.isActive()) {
-            return NodeInfoMapper.QUARANTINED;
+            return ManagerRole.QUARANTINED;
         }
         if (!log.connected().contains(member)) {
-            return "unreachable";
+            return ManagerRole.UNREACHABLE;
         }
         if (!log.voters().contains(member)) {
-            return "learner";
+            return ManagerRole.LEARNER;
         }
-        return member.equals(log.leader()) ? "leader" : "follower";
+        return member.equals(log.leader()) ? ManagerRole.LEADER : ManagerRole.FOLLOWER;
     }
 
     static SortedMap<String, Integer> countByStatus(RestApiDependencies context, FabricStateView view) {
-        TreeMap<String, Integer> counts = new TreeMap<>(Map.of(
-                "online", 0, "suspect", 0, "offline", 0, NodeInfoMapper.PENDING, 0, NodeInfoMapper.QUARANTINED, 0));
+        TreeMap<String, Integer> counts = new TreeMap<>();
+        EnumSet.complementOf(EnumSet.of(NodeInfo.Status.REMOVED)).forEach(status -> counts.put(status.text(), 0));
         for (Node node : view.nodes()) {
             // Skip active devices: a phone that is switched off must not trigger an alert.
             if (!node.isDevice() || !node.isActive()) {

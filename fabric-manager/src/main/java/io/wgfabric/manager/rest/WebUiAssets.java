@@ -66,9 +66,7 @@ final class WebUiAssets {
         String type = mediaType(name);
         String path = name.equals("index.html") ? PATH : PATH + name;
         Consumer<RestExchange> handler = exchange -> serve(exchange, type, etag, content);
-        return ApiRoute.of(GET, path, EnumSet.of(AccessRequirement.ANYONE), handler)
-                .withSummary("Returns a static file of the web UI.")
-                .produces(type.replaceFirst(";.*", ""));
+        return ApiRoute.of(GET, path, EnumSet.of(AccessRequirement.ANYONE), handler);
     }
 
     private static void serve(RestExchange exchange, String type, String etag, byte[] content) {

@@ -267,7 +267,11 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
     @Test
     void reportsInvalidValueWithFieldAndReason() throws Exception {
-        TestResponse response = postJoin("{\"keys\":{\"main\":\"short\"}}");
+        JoinRequest request =
+                peerJoinRequest(manager.issueToken(NodeRole.PEER, 1).text(), "new");
+        String json = Json.mapper().writeValueAsString(request);
+
+        TestResponse response = postJoin(json.replace(request.keys().main().toString(), "short"));
 
         assertStatus(400, response);
         String detail = response.json().path("detail").asString();

@@ -2,14 +2,17 @@ package io.wgfabric.manager.rest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.manager.rest.openapi.OpenApiGenerator;
+import io.wgfabric.manager.rest.routing.OpenApiDocument;
+import java.net.http.HttpClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -20,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Tests the OpenAPI document and the guarantees that it makes for all routes. */
 class OpenApiContractTest extends ManagerTestBase {
@@ -32,18 +36,16 @@ class OpenApiContractTest extends ManagerTestBase {
     }
 
     @Test
-    void everyRouteHasSummaryAndUniqueOperationId() {
+    void everyRouteHasUniqueOperationId() {
         assertEquals("3.1.1", openApi.document().path("openapi").asString());
         assertTrue(openApi.routes().contains("POST /v1/join"));
         assertTrue(openApi.routes().contains("GET " + "/v1/watch"));
         TreeSet<String> ids = new TreeSet<>();
         for (String route : openApi.routes()) {
             JsonNode operation = openApi.operation(route);
-            assertFalse(
-                    operation.path("summary").asString().isEmpty(),
-                    route + ": add a summary and the request and response types in RestRouteTable");
+            assertFalse(route.contains(WebUiAssets.PATH), route + " is not part of the API");
             assertTrue(ids.add(operation.path("operationId").asString()), route + ": duplicate operation ID");
-            assertFalse(operation.path(OpenApiGenerator.ALLOWED_CALLERS_FIELD).isEmpty(), route);
+            assertFalse(operation.path(OpenApiDocument.ALLOWED_CALLERS_FIELD).isEmpty(), route);
         }
     }
 
@@ -69,6 +71,65 @@ class OpenApiContractTest extends ManagerTestBase {
             assertEquals(400, response.status(), route + ": " + response.body());
             assertTrue(response.json().path("detail").asString().contains("'colour'"), route + ": " + response.body());
         }
+    }
+
+    @Test
+    void servesThePublishedDocument() {
+        assertEquals(OpenApiValidator.PUBLISHED.document(), openApi.document());
+    }
+
+    @Test
+    void requestFieldsAreRequiredExactlyAsDocumented() throws Exception {
+        int checked = 0;
+        for (String route : openApi.routes()) {
+            JsonNode schema =
+                    openApi.resolve(openApi.operation(route).at("/requestBody/content/application~1json/schema"));
+            if (schema.isMissingNode()) {
+                continue;
+            }
+            List<String> required = schema.path("required")
+                    .valueStream()
+                    .map(JsonNode::asString)
+                    .toList();
+            AuthorizedCaller caller = authorizedCaller(route);
+            String path = SampleRequests.path(route, caller.node().text(), manager);
+            ObjectNode sample = (ObjectNode) Json.mapper().readTree(SampleRequests.body(route, manager));
+            for (String field : required) {
+                TestResponse response = caller.client()
+                        .send(method(route), path, sample.deepCopy().without(field));
+                assertEquals(400, response.status(), route + " without " + field + ": " + response.body());
+                assertEquals(
+                        "field '" + field + "' is required",
+                        response.json().path("detail").asString(),
+                        route);
+                checked++;
+            }
+            if (sample.size() > required.size()) {
+                TestResponse minimal = caller.client().send(method(route), path, sample.retain(required));
+                assertNotEquals(400, minimal.status(), route + " with only " + required + ": " + minimal.body());
+            }
+        }
+        assertTrue(checked >= 50, "only " + checked + " required fields were checked");
+    }
+
+    @Test
+    void missingNestedFieldIsNamed() throws Exception {
+        TestResponse response =
+                manager.operatorClient().send("PUT", "/v1/policy", "{\"rules\": [{\"from\": [\"*\"]}]}");
+        assertEquals(
+                "field 'rules.to' is required", response.json().path("detail").asString());
+    }
+
+    @Test
+    void validatorDetectsDeviatingResponses() {
+        String body = "{\"operator\": \"alice\", \"access\": \"root\", \"ends\": null, \"colour\": \"red\"}";
+        TestResponse response =
+                new TestResponse(200, body, "application/json", "", "", false, HttpClient.Version.HTTP_2);
+        assertEquals(
+                List.of("body.name", "body.operator", "body.access", "body.ends", "body.colour"),
+                openApi.validate("GET /v1/session", response).stream()
+                        .map(violation -> violation.substring(0, violation.indexOf(' ')))
+                        .toList());
     }
 
     @Test
@@ -115,7 +176,7 @@ class OpenApiContractTest extends ManagerTestBase {
     void idempotencyKeyDeduplicatesRetriesAndRejectsReuse() throws Exception {
         int idempotentRoutes = 0;
         for (String route : openApi.routes()) {
-            if (!openApi.operation(route).path("parameters").toString().contains("Idempotency-Key")) {
+            if (!openApi.operation(route).path("parameters").toString().contains("IdempotencyKey")) {
                 continue;
             }
             idempotentRoutes++;

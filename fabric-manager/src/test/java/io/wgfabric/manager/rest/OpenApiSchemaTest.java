@@ -99,7 +99,7 @@ class OpenApiSchemaTest {
             PARAMETER.matcher(route).results().forEach(result -> templated.add(result.group(1)));
             TreeSet<String> declared = new TreeSet<>();
             for (JsonNode parameter : openApi.operation(route).path("parameters")) {
-                if (parameter.path("in").asString().equals("path")) {
+                if (parameter.path("in").asString("").equals("path")) {
                     declared.add(parameter.path("name").asString());
                 }
             }

@@ -1,23 +1,34 @@
 package io.wgfabric.manager.rest;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.rest.openapi.OpenApiGenerator;
+import io.wgfabric.manager.rest.routing.OpenApiDocument;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
 /** Validates responses against the OpenAPI document that a manager serves. */
 final class OpenApiValidator {
+    /** Validates against the document in the repository. */
+    static final OpenApiValidator PUBLISHED =
+            new OpenApiValidator(Json.mapper().readTree(Path.of("../docs/reference/openapi.json")));
+
     private final JsonNode document;
+    private final Map<String, Pattern> routePatterns = new LinkedHashMap<>();
 
     OpenApiValidator(JsonNode document) {
         this.document = document;
+        routes().forEach(route -> routePatterns.put(route, Pattern.compile(route.replaceAll("\\{\\w+}", "[^/]+"))));
     }
 
     static OpenApiValidator of(TestManager manager) throws Exception {
-        TestResponse response = manager.anonymousClient().send("GET", OpenApiGenerator.PATH);
+        TestResponse response = manager.anonymousClient().send("GET", OpenApiDocument.PATH);
         return new OpenApiValidator(Json.mapper().readTree(response.body()));
     }
 
@@ -44,7 +55,7 @@ final class OpenApiValidator {
     /** Returns whether any operator role may use the route. */
     boolean isForOperators(String route) {
         return operation(route)
-                .path(OpenApiGenerator.ALLOWED_CALLERS_FIELD)
+                .path(OpenApiDocument.ALLOWED_CALLERS_FIELD)
                 .valueStream()
                 .anyMatch(caller -> caller.asString().matches("viewer|operator|admin"));
     }
@@ -58,14 +69,26 @@ final class OpenApiValidator {
                 .toList();
     }
 
+    /** Asserts that a response conforms to the document, if the request is for one of its operations. */
+    void assertConforms(String method, String path, TestResponse response) {
+        String request = method + " " + path;
+        routePatterns.forEach((route, pattern) -> {
+            if (pattern.matcher(request).matches()) {
+                assertEquals(
+                        List.of(),
+                        validate(route, response),
+                        () -> route
+                                + " violates openapi.json; to update it, run GeneratedReferenceTest with -Ddocs.update");
+            }
+        });
+    }
+
     /** Lists the ways in which a response violates the OpenAPI document. */
     List<String> validate(String route, TestResponse response) {
         List<String> violations = new ArrayList<>();
-        JsonNode responseSpec = operation(route).path("responses").path(String.valueOf(response.status()));
-        if (responseSpec.isMissingNode()) {
-            violations.add("status " + response.status() + " is not documented: " + response.body());
-            return violations;
-        }
+        JsonNode responses = operation(route).path("responses");
+        String status = String.valueOf(response.status());
+        JsonNode responseSpec = resolve(responses.path(responses.has(status) ? status : "default"));
         String type = response.type().replaceFirst(";.*", "");
         JsonNode content = responseSpec.path("content");
         if (content.isMissingNode()) {
@@ -79,26 +102,34 @@ final class OpenApiValidator {
             return violations;
         }
         JsonNode schema = content.path(type).path("schema");
-        if (!schema.isMissingNode()) {
+        if (type.matches(".*[/+]json")) {
             validateValue("body", schema, Json.mapper().readTree(response.body()), violations);
         }
         return violations;
     }
 
+    /** Follows a reference. Returns any other node unchanged. */
+    JsonNode resolve(JsonNode node) {
+        return node.has("$ref") ? document.at(node.path("$ref").asString().substring(1)) : node;
+    }
+
     private void validateValue(String location, JsonNode schemaOrRef, JsonNode value, List<String> violations) {
-        JsonNode schema = schemaOrRef.has("$ref")
-                ? document.at(schemaOrRef.path("$ref").asString().substring(1))
-                : schemaOrRef;
+        JsonNode schema = resolve(schemaOrRef);
         boolean typeMatches = switch (schema.path("type").asString("")) {
-            case "string" -> value.isString();
-            case "integer" -> value.isIntegralNumber();
+            case "string" ->
+                value.isString()
+                        && value.asString().matches(schema.path("pattern").asString("(?s).*"));
+            case "number" -> value.isNumber();
+            case "integer" ->
+                value.isInt()
+                        || (value.isLong() && schema.path("format").asString().equals("int64"));
             case "boolean" -> value.isBoolean();
             case "array" -> value.isArray();
             case "object" -> value.isObject();
             default -> false;
         };
         if (!typeMatches) {
-            violations.add(location + " has type " + value.getNodeType() + ", expected " + schema);
+            violations.add(location + " is " + value + ", expected " + schema);
             return;
         }
         if (schema.has("enum")

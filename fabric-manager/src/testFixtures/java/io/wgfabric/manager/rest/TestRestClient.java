@@ -14,7 +14,7 @@ import java.time.Duration;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** A test HTTP client for one manager, with an optional credential. */
+/** A test HTTP client for one manager, with an optional credential. It validates responses against openapi.json. */
 final class TestRestClient {
     private final String baseUrl;
     private final HttpClient http;
@@ -69,7 +69,10 @@ final class TestRestClient {
 
     private TestResponse execute(HttpRequest request) throws IOException, InterruptedException {
         HttpResponse<String> response = http.send(request, BodyHandlers.ofString());
-        return toTestResponse(response, response.body());
+        TestResponse result = toTestResponse(response, response.body());
+        OpenApiValidator.PUBLISHED.assertConforms(
+                request.method(), request.uri().getRawPath(), result);
+        return result;
     }
 
     private static TestResponse toTestResponse(HttpResponse<?> response, String body) {

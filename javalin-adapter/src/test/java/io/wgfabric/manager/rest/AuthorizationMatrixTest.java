@@ -117,7 +117,8 @@ class AuthorizationMatrixTest {
             if (!result.response().equals(ApiAuthorizationFixture.STREAM_OPENED)) {
                 assertEquals(List.of(), openApi.validate(route, result.response()), label);
             }
-            anySucceeded |= result.status() < 300 && responses.has(String.valueOf(result.status()));
+            assertTrue(responses.has(String.valueOf(result.status())), label + "undocumented status");
+            anySucceeded |= result.status() < 300;
         }
         assertTrue(anySucceeded, "no caller received the documented success status; check the sample request");
     }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.RootCommand;
-import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
@@ -31,9 +30,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import tools.jackson.core.util.DefaultIndenter;
-import tools.jackson.core.util.DefaultPrettyPrinter;
-import tools.jackson.core.util.Separators;
 
 /** Fails if a generated reference page differs from the code. With {@code -Ddocs.update}, it rewrites the pages. */
 final class GeneratedReferenceTest {
@@ -55,12 +51,11 @@ final class GeneratedReferenceTest {
 
     @Test
     @Timeout(120)
-    void openApiDocumentAndMetricsPageAreCurrent(@TempDir Path temp) throws IOException {
+    void metricsPageIsCurrent(@TempDir Path temp) throws IOException {
         Path data = temp.resolve("manager");
         ManagerServer manager = startManager(data);
         try (manager) {
             ControlPlaneClient client = ManagerApiClientFactory.forDataDirectory(data);
-            String openApi = prettyPrint(get(client, "/openapi.json"));
             // Some series appear only after a request has been recorded, or after the manager's first heartbeat.
             String metrics = Await.value(
                     "all metrics to have series",
@@ -68,11 +63,7 @@ final class GeneratedReferenceTest {
                             .filter(text -> text.contains("fabric_http_requests_seconds_count")
                                     && text.contains("fabric_node_up{")));
             assertCurrent(
-                    Map.of(
-                            REFERENCE.resolve("openapi.json"),
-                            openApi,
-                            REFERENCE.resolve("metrics.md"),
-                            HEADER + MetricsReferenceGenerator.page(metrics)),
+                    Map.of(REFERENCE.resolve("metrics.md"), HEADER + MetricsReferenceGenerator.page(metrics)),
                     List.of());
         }
     }
@@ -122,17 +113,5 @@ final class GeneratedReferenceTest {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    private static String prettyPrint(String json) {
-        DefaultIndenter indenter = new DefaultIndenter("  ", "\n");
-        DefaultPrettyPrinter printer = new DefaultPrettyPrinter(
-                        Separators.createDefaultInstance().withObjectNameValueSpacing(Separators.Spacing.AFTER))
-                .withObjectIndenter(indenter)
-                .withArrayIndenter(indenter);
-        return Json.mapper()
-                        .writer()
-                        .with(printer)
-                        .writeValueAsString(Json.mapper().readTree(json)) + "\n";
     }
 }

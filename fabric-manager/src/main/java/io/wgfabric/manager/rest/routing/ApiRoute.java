@@ -13,7 +13,8 @@ public record ApiRoute(
         String path,
         Set<AccessRequirement> allowed,
         Consumer<RestExchange> handler,
-        String summary,
+        @Nullable OperationName operation,
+        String description,
         RequestSpec input,
         ResponseSpec output) {
     public static final String GET = "GET";
@@ -28,10 +29,10 @@ public record ApiRoute(
      * Describes the request that a route accepts. If {@code usesIdempotencyKey} is set, an {@code Idempotency-Key}
      * header makes retries safe.
      */
-    public record RequestSpec(@Nullable Class<?> body, List<QueryParam> queries, boolean usesIdempotencyKey) {}
+    public record RequestSpec(@Nullable Class<?> body, List<ApiParameter> parameters, boolean usesIdempotencyKey) {}
 
-    /** A query parameter. All query parameters are documented as optional. */
-    public record QueryParam(String name, Class<?> type, String description) {}
+    /** The name of a route in generated clients: the tag becomes a class, and the ID a method. */
+    public record OperationName(ApiTag tag, String id) {}
 
     /**
      * Describes a route's response.
@@ -46,7 +47,7 @@ public record ApiRoute(
             @Nullable Class<?> itemType,
             Set<Integer> errorStatuses) {}
 
-    /** Creates a REST endpoint definition. The caller must add an OpenAPI summary, or a test fails. */
+    /** Creates a route. A route of the API also needs {@link #named} and {@link #describedAs}. */
     public static ApiRoute of(
             String method, String path, Set<AccessRequirement> allowed, Consumer<RestExchange> handler) {
         return new ApiRoute(
@@ -54,6 +55,7 @@ public record ApiRoute(
                 path,
                 allowed,
                 handler,
+                null,
                 "",
                 new RequestSpec(null, List.of(), !method.equals(GET)),
                 new ResponseSpec(204, null, null, null, Set.of()));
@@ -63,18 +65,31 @@ public record ApiRoute(
         return method + " " + path;
     }
 
-    public ApiRoute withSummary(String newSummary) {
-        return new ApiRoute(method, path, allowed, handler, newSummary, input, output);
+    /** Sets the tag and the operation ID, such as {@code quarantineNode}. Changing either breaks client code. */
+    public ApiRoute named(ApiTag tag, String operationId) {
+        return new ApiRoute(
+                method, path, allowed, handler, new OperationName(tag, operationId), description, input, output);
+    }
+
+    public ApiRoute describedAs(String text) {
+        return new ApiRoute(method, path, allowed, handler, operation, text, input, output);
     }
 
     public ApiRoute accepts(Class<?> body) {
-        return with(new RequestSpec(body, input.queries, input.usesIdempotencyKey));
+        return with(new RequestSpec(body, input.parameters, input.usesIdempotencyKey));
     }
 
-    public ApiRoute query(String name, Class<?> type, String description) {
-        Stream<QueryParam> queries =
-                Stream.concat(input.queries.stream(), Stream.of(new QueryParam(name, type, description)));
-        return with(new RequestSpec(input.body, queries.toList(), input.usesIdempotencyKey));
+    public ApiRoute query(String name, Class<?> type, String text) {
+        return parameter(new ApiParameter(ApiParameter.Location.QUERY, name, type, false, text));
+    }
+
+    public ApiRoute requiredQuery(String name, Class<?> type, String text) {
+        return parameter(new ApiParameter(ApiParameter.Location.QUERY, name, type, true, text));
+    }
+
+    public ApiRoute parameter(ApiParameter parameter) {
+        Stream<ApiParameter> parameters = Stream.concat(input.parameters.stream(), Stream.of(parameter));
+        return with(new RequestSpec(input.body, parameters.toList(), input.usesIdempotencyKey));
     }
 
     /**
@@ -82,7 +97,7 @@ public record ApiRoute(
      * request ID or because repeating the request is harmless.
      */
     public ApiRoute withoutIdempotencyKey() {
-        return with(new RequestSpec(input.body, input.queries, false));
+        return with(new RequestSpec(input.body, input.parameters, false));
     }
 
     public ApiRoute returns(Class<?> bodyType) {
@@ -99,7 +114,10 @@ public record ApiRoute(
 
     public ApiRoute returnsPage(Class<?> itemType, int maxLimit) {
         return with(new ResponseSpec(200, JSON, null, itemType, output.errorStatuses))
-                .query("limit", int.class, "Maximum number of items to return, from 1 to " + maxLimit + ".")
+                .query(
+                        "limit",
+                        int.class,
+                        "Maximum number of items to return, from 1 to " + maxLimit + " (the default).")
                 .query("after", String.class, "Pagination cursor: the 'next' value of the previous page.");
     }
 
@@ -116,10 +134,10 @@ public record ApiRoute(
     }
 
     private ApiRoute with(RequestSpec newInput) {
-        return new ApiRoute(method, path, allowed, handler, summary, newInput, output);
+        return new ApiRoute(method, path, allowed, handler, operation, description, newInput, output);
     }
 
     private ApiRoute with(ResponseSpec newOutput) {
-        return new ApiRoute(method, path, allowed, handler, summary, input, newOutput);
+        return new ApiRoute(method, path, allowed, handler, operation, description, input, newOutput);
     }
 }

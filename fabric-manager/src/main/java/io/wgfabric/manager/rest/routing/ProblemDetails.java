@@ -38,7 +38,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * An error response in the problem details format (RFC 9457).
  *
- * @param type {@code urn:wgfabric:problem:SLUG}; a stable identifier on which clients can branch
+ * @param type a stable identifier of the error, on which clients can branch
+ * @param title a short human-readable name of the problem type
+ * @param status the HTTP status code of the response
  * @param detail one human-readable line with the error and the remedy
  * @param epoch the epoch of the state according to which a node is excluded; null for all other problems
  * @param revision the revision of that state; a node that knows a newer one ignores the problem

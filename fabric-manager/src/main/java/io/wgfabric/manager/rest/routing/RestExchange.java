@@ -80,6 +80,7 @@ public final class RestExchange {
             throw invalid("request must have a JSON body");
         }
         try {
+            RequiredFields.check(type, Json.mapper().readTree(request.body()));
             T value = Json.mapper()
                     .readerFor(type)
                     .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
