@@ -29,10 +29,6 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
-    <dependency>
-      <groupId>tools.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
     <!-- The CLI's logging backend. Embedding applications supply their own. -->
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -6,14 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
-import com.microsoft.playwright.options.AriaRole;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -23,12 +28,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Tests the web UI's accessibility with axe-core and with keyboard-only navigation. */
+/** Tests the web UI's accessibility with axe-core and with keyboard-only navigation. Saves a screenshot of each checked page in {@code target/screenshots}, for review. */
 @Timeout(300)
 @Tag("browser")
 class AccessibilityTest {
     private static final double TIMEOUT_MILLIS = 60_000;
-    private static final int MAX_TAB_PRESSES = 40;
+    private static final int MAX_TAB_PRESSES = 60;
 
     @TempDir
     private static Path root;
@@ -46,6 +51,13 @@ class AccessibilityTest {
             fabric.nodes.join("p" + number, fabric.createToken(1));
         }
         fabric.submit(new Command.QuarantineNode(fabric.nodeId("p4"), "lost", null));
+        NodeId router = fabric.nodeId("p1");
+        fabric.rotateKeys(router);
+        fabric.tag(router, "router", "berlin");
+        fabric.submit(new InternalCommand.OfferRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
+        ManagerApiClientFactory.forOperator(fabric.adminFile())
+                .call("POST", "/v1/devices", Map.of("name", "phone"), String.class);
+        fabric.setPolicy("{'rules':[{'from':['*'],'to':['*']}]}");
         fabric.setPolicy("{'groups':{'staff':['node:m1']},'rules':[{'from':['staff'],'to':['*'],'ports':['tcp/22']}],"
                 + "'tests':[{'from':'staff','to':'node:p2','allow':['tcp/22']}]}");
     }
@@ -55,24 +67,46 @@ class AccessibilityTest {
         fabric.close();
     }
 
+    /** Saves a screenshot and returns the page's violations. */
+    private static List<String> inspect(Page page, HeadlessBrowser.DisplayProfile display, String name) {
+        String file = name.toLowerCase(Locale.ROOT).replace(' ', '-') + "-" + display.width()
+                + (display.dark() ? "-dark" : "") + ".png";
+        page.screenshot(new Page.ScreenshotOptions()
+                .setFullPage(page.locator("#dialog").isHidden())
+                .setPath(Path.of("target", "screenshots", file)));
+        return HeadlessBrowser.accessibilityViolations(page).stream()
+                .map(violation -> name + ": " + violation)
+                .toList();
+    }
+
     private static void assertAccessible(HeadlessBrowser.DisplayProfile display) {
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
             List<String> violations = new ArrayList<>();
             Page page = BrowserTestActions.open(browser, display, fabric.port());
-            violations.addAll(HeadlessBrowser.accessibilityViolations(page));
+            violations.addAll(inspect(page, display, "sign-in"));
             BrowserTestActions.signIn(page, fabric.adminFile());
             for (String view : BrowserTestActions.VIEWS) {
                 BrowserTestActions.navigate(page, view);
-                assertThat(page.locator("main table").first()).isVisible();
-                HeadlessBrowser.accessibilityViolations(page)
-                        .forEach(violation -> violations.add(view + ": " + violation));
+                violations.addAll(inspect(page, display, view));
             }
-            BrowserTestActions.navigate(page, "Nodes");
-            BrowserTestActions.row(page, "p1")
-                    .getByRole(AriaRole.BUTTON)
-                    .first()
-                    .click();
-            HeadlessBrowser.accessibilityViolations(page).forEach(violation -> violations.add("dialog: " + violation));
+            for (String node : List.of("phone", "p1")) {
+                BrowserTestActions.openNode(page, node);
+                violations.addAll(inspect(page, display, "node " + node));
+            }
+            BrowserTestActions.button(page, "Edit").click();
+            violations.addAll(inspect(page, display, "edit dialog"));
+            page.keyboard().press("Escape");
+
+            BrowserTestActions.navigate(page, "Access policy");
+            if (display.equals(HeadlessBrowser.DisplayProfile.PHONE)) {
+                BrowserTestActions.button(page, "Menu").click();
+                violations.addAll(inspect(page, display, "menu"));
+            }
+            BrowserTestActions.button(page, "Open in editor").click();
+            BrowserTestActions.button(page, "Apply").click();
+            assertThat(page.locator("#dialog .diff")).isVisible();
+            violations.addAll(inspect(page, display, "apply dialog"));
+
             assertEquals(List.of(), violations);
             assertEquals(List.of(), browser.consoleErrors());
         }

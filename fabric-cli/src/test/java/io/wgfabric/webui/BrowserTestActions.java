@@ -12,6 +12,7 @@ final class BrowserTestActions {
     static final String[] VIEWS = {
         "Overview",
         "Nodes",
+        "Devices",
         "Mesh",
         "Routes",
         "DNS",
@@ -51,14 +52,24 @@ final class BrowserTestActions {
     }
 
     static void navigate(Page page, String view) {
+        if (page.locator("#menu[aria-expanded=false]").isVisible()) {
+            button(page, "Menu").click();
+        }
         page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName(view).setExact(true))
                 .click();
         awaitLoaded(page, view);
     }
 
+    static void openNode(Page page, String name) {
+        navigate(page, "Nodes");
+        row(page, name).getByRole(AriaRole.LINK).click();
+        awaitLoaded(page, name);
+    }
+
     private static void awaitLoaded(Page page, String view) {
         assertThat(heading(page, view)).isVisible();
         assertThat(page.locator("main[aria-busy]")).hasCount(0);
+        assertThat(page.locator("main :is(table, dl, .chart, .empty)").first()).isVisible();
     }
 
     static Locator heading(Page page, String text) {

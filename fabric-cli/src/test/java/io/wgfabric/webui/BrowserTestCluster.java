@@ -1,6 +1,7 @@
 package io.wgfabric.webui;
 
 import io.wgfabric.agent.LocalNodeStore;
+import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
@@ -8,11 +9,14 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.server.AgentLauncher;
@@ -24,11 +28,13 @@ import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 
 /** An in-process cluster for browser tests. Its managers are real; its simulated nodes have no tunnels. */
 final class BrowserTestCluster implements AutoCloseable {
@@ -135,6 +141,25 @@ final class BrowserTestCluster implements AutoCloseable {
     /** Replaces the cluster's access policy. The JSON may use single quotes in place of double quotes. */
     void setPolicy(String json) {
         submit(new Command.SetPolicy(Json.mapper().readValue(json.replace('\'', '"'), AccessPolicy.class)));
+    }
+
+    void tag(NodeId node, String... tags) {
+        submit(new Command.TagNode(node, new TreeSet<>(List.of(tags))));
+    }
+
+    /** Completes a key rotation by submitting the commands that the agents would cause. */
+    void rotateKeys(NodeId node) {
+        submit(new Command.RotateNodeKey(node));
+        submit(new InternalCommand.PublishKey(
+                node,
+                InterfaceSlot.SPARE,
+                PrivateKey.generate(new SecureRandom()).publicKey()));
+        submit(new InternalCommand.AdvanceRotation(node, KeyRotation.Phase.MOVE_OUT, false));
+        submit(new InternalCommand.PublishKey(
+                node,
+                InterfaceSlot.MAIN,
+                PrivateKey.generate(new SecureRandom()).publicKey()));
+        submit(new InternalCommand.AdvanceRotation(node, KeyRotation.Phase.MOVE_BACK, false));
     }
 
     String createToken(int uses) {

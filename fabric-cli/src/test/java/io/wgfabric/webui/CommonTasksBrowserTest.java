@@ -155,10 +155,10 @@ class CommonTasksBrowserTest {
         });
         runTask("set the policy", () -> {
             BrowserTestActions.navigate(page, "Access policy");
-            page.getByLabel("Policy (JSON)").fill("{\"rules\":[{\"from\":[\"tag:web\"],\"to\":[\"*\"]}]}");
+            page.getByLabel("Policy (YAML)").fill("rules: [{from: [tag:web], to: ['*']}]");
             BrowserTestActions.button(page, "Apply").click();
             confirm("Apply");
-            assertThat(BrowserTestActions.row(page, "tag:web")).isVisible();
+            assertThat(BrowserTestActions.row(page, "Version 1")).isVisible();
         });
     }
 
@@ -192,12 +192,20 @@ class CommonTasksBrowserTest {
         List<String> overflows = new ArrayList<>();
         for (String view : BrowserTestActions.VIEWS) {
             BrowserTestActions.navigate(page, view);
-            for (int width : new int[] {2560, 1360, 1030, 768, 360}) {
-                page.setViewportSize(width, 900);
-                Object overflowing = page.evaluate(OVERFLOW_SCRIPT);
-                if (!overflowing.equals("")) {
-                    overflows.add(view + " at " + width + ": " + overflowing);
-                }
+            overflows.addAll(overflows());
+        }
+        BrowserTestActions.openNode(page, "gw-1");
+        overflows.addAll(overflows());
+        return overflows;
+    }
+
+    private List<String> overflows() {
+        List<String> overflows = new ArrayList<>();
+        for (int width : new int[] {2560, 1360, 1100, 900, 768, 360}) {
+            page.setViewportSize(width, 900);
+            Object overflowing = page.evaluate(OVERFLOW_SCRIPT);
+            if (!overflowing.equals("")) {
+                overflows.add(page.url() + " at " + width + ": " + overflowing);
             }
         }
         return overflows;

@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.core.state.InternalCommand;
 import java.awt.image.BufferedImage;
 import java.awt.image.DataBuffer;
 import java.awt.image.IndexColorModel;
@@ -140,7 +142,13 @@ class DocumentationScreenshotsTest {
             for (String state : List.of("idle", "direct", "relayed")) {
                 assertThat(page.locator("line.pair." + state)).not().hasCount(0);
             }
-            capture(page, "overview-6");
+            NodeId router = fabric.nodeId("berlin-1");
+            fabric.tag(router, "berlin", "router");
+            fabric.submit(new InternalCommand.OfferRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
+            BrowserTestActions.openNode(page, "berlin-1");
+            assertThat(page.locator("td .status:is(.direct, .relayed)")).hasCount(5);
+            page.setViewportSize(1280, 1220);
+            capture(page, "node");
             assertEquals(List.of(), browser.consoleErrors());
         }
     }

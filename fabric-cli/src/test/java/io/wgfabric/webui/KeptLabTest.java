@@ -58,7 +58,7 @@ final class KeptLabTest {
         String uiManager = find("web UI of (m\\d)", lab.output());
 
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
-            Page page = browser.newPage(new HeadlessBrowser.DisplayProfile(1280, 800, false));
+            Page page = browser.newPage(new HeadlessBrowser.DisplayProfile(1440, 900, false));
             page.navigate(find(LINK, lab.output()));
             assertThat(page.getByText("All nodes are healthy")).isVisible();
             assertThat(page.locator("main")).containsText("p6");

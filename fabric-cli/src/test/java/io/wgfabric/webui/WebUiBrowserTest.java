@@ -150,15 +150,16 @@ class WebUiBrowserTest {
         BrowserTestActions.button(page, "Create token").click();
         assertThat(page.locator(".joinline")).isVisible();
         Locator row = BrowserTestActions.row(page, "short-lived");
-        row.getByRole(AriaRole.BUTTON).click();
+        row.getByText("Revoke", new Locator.GetByTextOptions().setExact(true)).click();
         BrowserTestActions.button(page, "Cancel").click();
         assertThat(row).containsText("valid");
 
-        row.getByRole(AriaRole.BUTTON).click();
+        row.getByText("Revoke", new Locator.GetByTextOptions().setExact(true)).click();
         page.locator("#dialog").getByRole(AriaRole.BUTTON).last().click();
 
         assertThat(row).containsText("revoked");
-        assertThat(row.getByRole(AriaRole.BUTTON)).hasCount(0);
+        assertThat(row.getByText("Revoke", new Locator.GetByTextOptions().setExact(true)))
+                .hasCount(0);
     }
 
     @Test
@@ -168,8 +169,7 @@ class WebUiBrowserTest {
         Locator row = BrowserTestActions.row(page, "web-1");
         assertThat(row).containsText("online");
 
-        row.getByText("Quarantine", new Locator.GetByTextOptions().setExact(true))
-                .click();
+        BrowserTestActions.button(row, "Quarantine").click();
         BrowserTestActions.button(page.locator("#dialog"), "Quarantine").click();
         assertThat(page.locator("#dialog")).isVisible();
         page.getByLabel("Reason").fill("lost <b>laptop</b>");
@@ -239,12 +239,19 @@ class WebUiBrowserTest {
         assertThat(page.locator("#who")).containsText("(viewer)");
         for (String view : BrowserTestActions.VIEWS) {
             BrowserTestActions.navigate(page, view);
-            assertThat(page.locator("main table").first()).isVisible();
-            List<String> buttons = page.locator("main button").allInnerTexts();
-            assertTrue(
-                    List.of("Older", "Newer", "Newest", "Check access", "Test").containsAll(buttons),
-                    view + " shows buttons that a viewer may not use: " + buttons);
+            assertReadOnly(page);
         }
+        BrowserTestActions.openNode(page, "web-1");
+        assertReadOnly(page);
+    }
+
+    private static void assertReadOnly(Page page) {
+        List<String> buttons =
+                page.locator("main button:visible:not(thead *, .copyable *)").allInnerTexts();
+        assertTrue(
+                List.of("Older", "Newer", "Clear filters", "Check access", "Test", "Copy")
+                        .containsAll(buttons),
+                page.url() + " shows buttons that a viewer may not use: " + buttons);
     }
 
     @Test
@@ -263,30 +270,25 @@ class WebUiBrowserTest {
         fabric.setPolicy("{'rules':[{'from':['node:web-1'],'to':['node:web-2'],'ports':['tcp/5432']}],"
                 + "'tests':[{'from':'node:web-1','to':'node:web-2','deny':['tcp/22']}]}");
         BrowserTestActions.navigate(page, "Access policy");
-        assertThat(page.locator("main table").first()).containsText("node:web-1node:web-2tcp/5432");
 
         page.getByLabel("From").fill("web-1");
         page.getByLabel("To", new Page.GetByLabelOptions().setExact(true)).fill("web-2");
         page.getByLabel("Port").fill("tcp/5432");
         BrowserTestActions.button(page, "Check access").click();
         Locator results = page.locator("main [role=status]");
-        assertThat(results.first()).containsText("Yes: rule 1 allows it");
+        assertThat(results.nth(1)).containsText("Yes: rule 1 allows it");
         page.getByLabel("Port").fill("tcp/22");
         BrowserTestActions.button(page, "Check access").click();
-        assertThat(results.first()).containsText("No: no rule allows tcp/22 from web-1 to web-2");
+        assertThat(results.nth(1)).containsText("No: no rule allows tcp/22 from web-1 to web-2");
 
-        Locator draft = page.getByLabel("Policy (JSON)");
+        Locator draft = page.getByLabel("Policy (YAML)");
         String activePolicy = draft.inputValue();
-        draft.fill(activePolicy.replace("\"tcp/5432\"", "\"tcp/22\""));
+        draft.fill(activePolicy.replace("tcp/5432", "tcp/22"));
         BrowserTestActions.button(page, "Test").click();
-        assertThat(results.last()).containsText("Rejected: ");
+        assertThat(results.first()).containsText("Rejected: ");
         draft.fill("{\"rules\":[]}");
         BrowserTestActions.button(page, "Test").click();
-        assertThat(results.last()).containsText("It would remove access for 1 of ");
-        draft.fill("rules:");
-        BrowserTestActions.button(page, "Test").click();
-        assertThat(page.locator("#messages.wrong")).isVisible();
-        browser.discardErrorsWithStatus(400);
+        assertThat(results.first()).containsText("It would remove access for 1 of ");
     }
 
     @Test
@@ -340,7 +342,7 @@ class WebUiBrowserTest {
         assertThat(rows).hasCount(150);
         assertThat(rows.first()).containsText("p7 – p999unreachable");
         assertThat(rows.nth(1)).containsText("p7 – p8relayed via p1 (UDP)");
-        assertThat(page.locator("caption").first()).containsText("Least healthy first (849 more not shown)");
+        assertThat(page.locator("caption").first()).containsText("999 pairs (849 more not shown)");
         assertFalse(requestedPaths.contains("/v1/mesh/pairs"), requestedPaths.toString());
     }
 

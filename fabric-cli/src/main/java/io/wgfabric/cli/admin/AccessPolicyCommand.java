@@ -16,6 +16,7 @@ import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
 import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
 import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.ManagerResponse;
+import io.wgfabric.manager.rest.routing.StrictYamlParser;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -49,7 +50,7 @@ public final class AccessPolicyCommand {
     private static final String FILE_FORMAT = "The file is YAML or JSON. See docs/reference/policy.md.";
 
     private static AccessPolicy read(InputFile file) throws IOException {
-        JsonNode tree = YamlCodec.parse(file.read(MAX_BYTES), file.toString(), "rules");
+        JsonNode tree = StrictYamlParser.parse(file.read(MAX_BYTES), file.toString(), "rules");
         AccessPolicy policy = YamlCodec.convert(tree, AccessPolicy.class, file.toString());
         policy.inputError().ifPresent(error -> {
             throw new IllegalArgumentException(file + ": " + error);

@@ -17,6 +17,7 @@ import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.manager.rest.routing.StrictYamlParser;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -176,7 +177,7 @@ public record DeclarativeClusterConfig(
     /** Reads a configuration file. If it is invalid, throws IllegalArgumentException with the location of the error. */
     public static DeclarativeClusterConfig read(InputFile input) throws IOException {
         String file = input.toString();
-        ObjectNode tree = YamlCodec.parse(input.read(MAX_BYTES), file, "pools");
+        ObjectNode tree = StrictYamlParser.parse(input.read(MAX_BYTES), file, "pools");
         if (tree.has("policy") && !tree.get("policy").equals(NONE)) {
             AccessPolicy policy = YamlCodec.convert(tree.get("policy"), AccessPolicy.class, file);
             policy.inputError().ifPresent(problem -> {

@@ -4,17 +4,12 @@ import io.wgfabric.core.codec.Json;
 import java.util.Map;
 import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
-import tools.jackson.core.StreamReadFeature;
-import tools.jackson.core.exc.StreamReadException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.exc.ValueInstantiationException;
-import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.node.StringNode;
-import tools.jackson.dataformat.yaml.YAMLMapper;
-import tools.jackson.dataformat.yaml.YAMLParser;
 
 /**
- * Reads YAML files and formats JSON values as block-style YAML 1.2. JSON scalars and empty collections are already
+ * Converts parsed YAML to records, and formats JSON values as block-style YAML 1.2. JSON scalars and empty collections are already
  * valid YAML, so only the surrounding structure differs. Ambiguous strings are quoted.
  */
 public final class YamlCodec {
@@ -23,39 +18,6 @@ public final class YamlCodec {
             Pattern.compile("true|false|null|yes|no|on|off|y|n", Pattern.CASE_INSENSITIVE);
 
     private YamlCodec() {}
-
-    /** Parses a mapping in YAML or JSON. Errors give their location in {@code file}, and may suggest {@code exampleKey}. */
-    public static ObjectNode parse(byte[] text, String file, String exampleKey) {
-        try {
-            YAMLMapper mapper = YAMLMapper.builder()
-                    .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                    .build();
-            if (!(mapper.readTree(text) instanceof ObjectNode mapping)) {
-                throw new IllegalArgumentException(
-                        "the file must be a mapping with keys such as '" + exampleKey + ":'");
-            }
-            rejectAliases((YAMLParser) mapper.createParser(text));
-            Json.requireValues(mapper.treeAsTokens(mapping));
-            return mapping;
-        } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(file + ": " + e.getMessage(), e);
-        } catch (JacksonException e) {
-            String line =
-                    e.getLocation() == null ? "" : ", line " + e.getLocation().getLineNr();
-            throw new IllegalArgumentException(file + line + ": " + e.getOriginalMessage(), e);
-        }
-    }
-
-    /** Rejects YAML aliases, for which the parser returns the anchor's name instead of its value. */
-    private static void rejectAliases(YAMLParser input) {
-        try (input) {
-            while (input.nextToken() != null) {
-                if (input.isCurrentAlias()) {
-                    throw new StreamReadException(input, "YAML aliases are not supported; repeat the value");
-                }
-            }
-        }
-    }
 
     /** Converts a parsed YAML tree to the given type. If it does not match, the exception gives the location. */
     public static <T> T convert(JsonNode tree, Class<T> type, String file) {

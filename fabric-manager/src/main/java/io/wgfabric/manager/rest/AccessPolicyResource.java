@@ -116,7 +116,7 @@ final class AccessPolicyResource {
     }
 
     private static AccessPolicy parsePolicy(RestExchange exchange) {
-        AccessPolicy policy = exchange.parseBody(AccessPolicy.class);
+        AccessPolicy policy = exchange.parseJsonOrYamlBody(AccessPolicy.class, "rules");
         policy.inputError().ifPresent(problem -> {
             throw invalid(problem.toString());
         });

@@ -10,21 +10,27 @@ import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.core.instrument.config.MeterFilter;
+import io.micrometer.core.instrument.util.NamedThreadFactory;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.presence.OutdatedNetmapDetector;
+import io.wgfabric.manager.metrics.ManagerActivity;
+import io.wgfabric.manager.metrics.MetricsHistory;
 import io.wgfabric.manager.metrics.NodeHealthCollector;
 import io.wgfabric.manager.metrics.NodeLifecycleMetrics;
 import io.wgfabric.manager.metrics.RaftLogMetrics;
 import io.wgfabric.manager.relay.Relay;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -41,6 +47,9 @@ final class ManagerMetrics implements AutoCloseable {
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
+    private final MetricsHistory history = new MetricsHistory();
+    private final ScheduledExecutorService sampler =
+            Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("fabric-metrics"));
     private final RestApiDependencies context;
     private final Fabric.Subscription transitions;
     private final Timer joinLatency;
@@ -196,6 +205,10 @@ final class ManagerMetrics implements AutoCloseable {
         new ProcessorMetrics().bindTo(registry);
         new UptimeMetrics().bindTo(registry);
         gcMetrics.bindTo(registry);
+        // Twice per interval, so that a late sample leaves no gap.
+        long delayMillis = MetricsHistory.RESOLUTION.toMillis() / 2;
+        var unused =
+                sampler.scheduleWithFixedDelay(this::recordSample, delayMillis, delayMillis, TimeUnit.MILLISECONDS);
     }
 
     private void gauge(String name, String description, ToDoubleFunction<RestApiDependencies> value) {
@@ -260,6 +273,22 @@ final class ManagerMetrics implements AutoCloseable {
                         .register(registry));
     }
 
+    private synchronized void recordSample() {
+        Map<String, Integer> nodes =
+                StatusResource.countByStatus(context, context.fabric().view());
+        history.record(
+                context.clock().instant(),
+                nodes.getOrDefault("online", 0),
+                nodes.getOrDefault("offline", 0),
+                ManagerActivity.totals(registry));
+    }
+
+    void serveHistory(RestExchange exchange) {
+        long minutes = exchange.numberParam("minutes", 60, 1, MetricsHistory.RETENTION.toMinutes());
+        recordSample();
+        exchange.sendJson(200, history.latest(Duration.ofMinutes(minutes)));
+    }
+
     String scrape() {
         StatusResource.countByStatus(context, context.fabric().view()).forEach((status, count) -> {
             AtomicInteger gauge = nodeCounts.get(status);
@@ -273,6 +302,7 @@ final class ManagerMetrics implements AutoCloseable {
     @Override
     public void close() {
         transitions.close();
+        sampler.shutdownNow();
         gcMetrics.close();
         registry.close();
     }

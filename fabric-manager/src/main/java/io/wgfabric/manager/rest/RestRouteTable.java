@@ -48,6 +48,8 @@ import io.wgfabric.core.wire.RelayKeyResponse;
 import io.wgfabric.core.wire.SigningKeyInfo;
 import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.core.wire.TokenInfo;
+import io.wgfabric.manager.metrics.MetricsHistory;
+import io.wgfabric.manager.rest.audit.AuditSearch;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore;
@@ -59,6 +61,7 @@ import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.OpenApiDocument;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.function.Consumer;
@@ -70,6 +73,8 @@ import tools.jackson.databind.JsonNode;
  * {@code GeneratedReferenceTest} with {@code -Ddocs.update} to regenerate the OpenAPI document.
  */
 final class RestRouteTable {
+    private static final String ALSO_YAML = " With Content-Type application/yaml, the body is YAML.";
+
     private static final ApiParameter NODE_ID = path("id", String.class, "ID or name of the node.");
     private static final ApiParameter TOKEN_ID = path("id", TokenId.class, "ID of the token, not the token itself.");
     private static final ApiParameter KEY_TYPE = path("key", SigningKeyType.class, "Type of the signing key.");
@@ -373,7 +378,7 @@ final class RestRouteTable {
                         .returns(ApiResponses.PolicyResponse.class),
                 route(PUT, "/v1/policy", policies::set, ADMIN)
                         .named(ApiTag.POLICY, "setPolicy")
-                        .describedAs("Sets the access policy if its embedded tests pass.")
+                        .describedAs("Sets the access policy if its embedded tests pass." + ALSO_YAML)
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .accepts(AccessPolicy.class)
                         .returns(ApiResponses.PolicyImpact.class),
@@ -384,7 +389,7 @@ final class RestRouteTable {
                         .returns(ApiResponses.PolicyImpact.class),
                 route(POST, "/v1/policy/test", policies::test, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "testPolicy")
-                        .describedAs("Previews the effect of an access policy without applying it.")
+                        .describedAs("Previews the effect of an access policy without applying it." + ALSO_YAML)
                         .accepts(AccessPolicy.class)
                         .returns(ApiResponses.PolicyImpact.class)
                         .withoutIdempotencyKey(),
@@ -586,6 +591,25 @@ final class RestRouteTable {
                         .query("limit", int.class, "Maximum number of entries to return, from 1 to 1000. Default: 100.")
                         .query("after", long.class, "Return the entries after this entry number.")
                         .returns(ApiResponses.AuditPage.class),
+                route(GET, "/v1/audit/search", status::searchAudit, VIEWER, MANAGER)
+                        .named(ApiTag.CLUSTER, "searchAuditEntries")
+                        .describedAs("Returns the retained audit log entries that match all given filters.")
+                        .query("text", String.class, "Text that the entry contains, ignoring case.")
+                        .query("actor", String.class, "Name or ID of the actor.")
+                        .query("subject", String.class, "Name or ID of the subject, such as a node.")
+                        .query("action", String.class, "Name of the command, such as create-token.")
+                        .query("rejected", boolean.class, "Return only rejections, or none. Default: all outcomes.")
+                        .query("nodes", boolean.class, "Search only the node log, or only the main log. Default: both.")
+                        .query("since", Instant.class, "Return the entries at or after this time.")
+                        .query("until", Instant.class, "Return the entries before this time.")
+                        .query("limit", int.class, "Maximum number of entries to return, from 1 to 1000. Default: 100.")
+                        .query("before", long.class, "Pagination cursor: the 'next' value of the previous page.")
+                        .returns(AuditSearch.AuditSearchResponse.class),
+                route(GET, "/v1/metrics/history", metrics::serveHistory, VIEWER, MANAGER)
+                        .named(ApiTag.MONITORING, "getMetricsHistory")
+                        .describedAs("Returns this manager's recent activity. The history is lost when it restarts.")
+                        .query("minutes", int.class, "Period, up to 1440; rounded up to a multiple of 15. Default: 60.")
+                        .returns(MetricsHistory.MetricsHistoryResponse.class),
                 route(GET, "/healthz", status::liveness, ANYONE)
                         .named(ApiTag.MONITORING, "checkLiveness")
                         .describedAs("Liveness check: succeeds unless a fatal error has stopped this manager's"

@@ -30,6 +30,7 @@ import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
 import io.wgfabric.core.wire.StatusResponse.ManagerRef;
 import io.wgfabric.core.wire.StatusResponse.ManagerRole;
 import io.wgfabric.core.wire.StatusResponse.RaftInfo;
+import io.wgfabric.manager.rest.audit.AuditSearch;
 import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
@@ -233,6 +234,12 @@ final class StatusResource {
                 event.letIn().stream()
                         .flatMap(id -> view.node(id).map(Node::name).stream())
                         .toList());
+    }
+
+    void searchAudit(RestExchange exchange) {
+        int limit = exchange.numberParam("limit", DEFAULT_AUDIT_LIMIT, 1, MAX_AUDIT_LIMIT);
+        AuditSearch search = new AuditSearch(exchange);
+        support.respondToRead(exchange, read -> search.run(read, limit));
     }
 
     void audit(RestExchange exchange) {

@@ -1,8 +1,11 @@
 import { list, mutate } from "./api.js";
+import { copyable } from "./clipboard.js";
 import { confirmDialog, runAction } from "./dialog.js";
-import { button, el, field, form, input, mono, relativeTime, render, status, table } from "./dom.js";
+import { button, el, field, form, input, nodeLink, relativeTime, render, status } from "./dom.js";
+import { sortBy, table } from "./table.js";
 
 export const title = "Addresses";
+export const description = "The pools from which nodes get their overlay addresses.";
 
 async function release(allocation, context) {
   const confirmed = await confirmDialog(`Release ${allocation.address}?`, "This deletes the reservation or, if there is none, ends the address’s cool-down.", "Release", [], true);
@@ -34,9 +37,9 @@ export function mount(container, context) {
   const poolTable = el("div", {});
   const addressTable = el("div", {});
   let lastFingerprint = "";
-  container.append(poolTable, el("h2", {}, "Addresses"));
+  container.append(poolTable, el("h2", {}, "Allocations"));
   if (context.canWrite) {
-    container.append(reservationForm(context), el("br"));
+    container.append(reservationForm(context));
   }
   if (context.isAdmin) {
     context.toolbar.append(button("Add pool", "pool", () => addPool(context)));
@@ -50,12 +53,12 @@ export function mount(container, context) {
         return;
       }
       lastFingerprint = fingerprint;
-      render(poolTable, table("Address pools, in allocation order", ["Pool", "Size", "Leased", "Reserved", "In cool-down"],
-        pools.map((pool) => [mono(pool.pool), pool.size > 1e15 ? Number(pool.size).toExponential(1) : String(pool.size), String(pool.leased), String(pool.reserved), String(pool.resting)]),
+      render(poolTable, table("Address pools", ["Pool", "Size", "Leased", "Reserved", "In cool-down"],
+        pools.map((pool) => [copyable(pool.pool), sortBy(pool.size, pool.size > 1e15 ? Number(pool.size).toExponential(1) : String(pool.size)), String(pool.leased), String(pool.reserved), String(pool.resting)]),
         "No address pools."));
       render(addressTable, table(`${allocations.length} addresses leased, reserved or in cool-down`,
         ["Address", "State", "Node", "Reserved for", "Available", "Actions"],
-        allocations.map((allocation) => [mono(allocation.address), status(allocation.state), allocation.name ?? allocation.node ?? "", allocation.reservedFor ?? "",
+        allocations.map((allocation) => [copyable(allocation.address), status(allocation.state), allocation.node && nodeLink(allocation.name ?? allocation.node, allocation.node), allocation.reservedFor ?? "",
           allocation.usableFrom ? relativeTime(allocation.usableFrom) : "",
           context.canWrite && (allocation.reservedFor || allocation.state === "resting")
             ? button("Release", allocation.address, () => release(allocation, context))

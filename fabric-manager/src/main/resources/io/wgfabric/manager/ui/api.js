@@ -14,8 +14,8 @@ const MAX_PAGES = 20;
 async function send(method, path, headers, body) {
   const request = { method, headers: { "Fabric-Page": "1", ...headers }, signal: AbortSignal.timeout(TIMEOUT_MILLIS) };
   if (body !== undefined) {
-    request.headers["Content-Type"] = "application/json";
-    // JSON that the user typed is sent unchanged, because parsing it here would hide duplicate keys.
+    // A string is YAML that the user typed.
+    request.headers["Content-Type"] = typeof body === "string" ? "application/yaml" : "application/json";
     request.body = typeof body === "string" ? body : JSON.stringify(body);
   }
   let response;
@@ -37,8 +37,6 @@ async function send(method, path, headers, body) {
 }
 
 export const get = async (path) => (await send("GET", path, {})).json();
-
-export const getText = async (path) => (await send("GET", path, {})).text();
 
 /** Sends a write request with a new idempotency key. */
 export async function mutate(method, path, body) {

@@ -1,11 +1,12 @@
 // Application shell: session handling, routing and polling.
 import { get, redeem, signOut } from "./api.js";
-import { button, el, refreshRelativeTimes, relativeTime } from "./dom.js";
 import { notify } from "./dialog.js";
+import { button, el, fragment, icon, link, refreshRelativeTimes, relativeTime, render } from "./dom.js";
 import { renderSignIn } from "./signin.js";
 import * as issues from "./trouble.js";
 import * as overview from "./overview.js";
 import * as nodes from "./nodes.js";
+import * as node from "./node.js";
 import * as devices from "./devices.js";
 import * as mesh from "./mesh.js";
 import * as tokens from "./tokens.js";
@@ -18,7 +19,17 @@ import * as settings from "./settings.js";
 import * as audit from "./audit.js";
 import * as metrics from "./metrics.js";
 
-const VIEWS = { overview, nodes, devices, mesh, routes, names, access, tokens, addresses, operators, settings, audit, metrics };
+/** The views, grouped by task. Each key is the view's URL fragment and the name of its icon. */
+const NAVIGATION = [
+  [null, { overview }],
+  ["Connect", { nodes, devices, tokens }],
+  ["Network", { routes, names, addresses }],
+  ["Access control", { access, operators }],
+  ["Monitor", { mesh, metrics, audit }],
+  [null, { settings }],
+];
+
+const VIEWS = Object.assign({}, ...NAVIGATION.map(([, views]) => views));
 
 /** Interval between polls of the cluster status. */
 const POLL_INTERVAL_MILLIS = 3_000;
@@ -28,6 +39,7 @@ const MAX_UNCHANGED_POLLS = 3;
 
 const main = document.getElementById("main");
 const nav = document.getElementById("views");
+const menuButton = document.getElementById("menu");
 const connectionStatus = document.getElementById("state");
 const alertBadge = document.getElementById("alarm");
 const userInfo = document.getElementById("who");
@@ -41,11 +53,24 @@ let lastFingerprint = "";
 let unchangedPolls = 0;
 let disconnectedAt = null;
 
+/** Edits that the user has not applied yet, and the user who made them. They outlive an expired session. */
+let drafts = {};
+
+function navigationGroup([heading, views]) {
+  return el("div", { role: heading && "group", "aria-label": heading },
+    heading && el("p", { "aria-hidden": "true" }, heading),
+    ...Object.entries(views).map(([name, view]) => el("a", { href: `#${name}`, on: () => setMenuOpen(false) }, icon(name), view.title)));
+}
+
+/** Shows or hides the navigation on narrow screens. */
+const setMenuOpen = (open) => menuButton.setAttribute("aria-expanded", open);
+
 function onSignedIn(newSession) {
   session = newSession;
   userInfo.replaceChildren(`${session.name} (${session.access})`, button("Sign out", "sign-out", handleSignOut));
-  nav.replaceChildren(...Object.entries(VIEWS).map(([name, view]) => el("a", { href: `#${name}` }, view.title)));
-  nav.hidden = false;
+  drafts = drafts.user === session.name ? drafts : { user: session.name };
+  nav.replaceChildren(...NAVIGATION.map(navigationGroup));
+  nav.hidden = menuButton.hidden = false;
   route();
 }
 
@@ -55,7 +80,7 @@ function onSignedOut(reason) {
   activeView = null;
   lastFingerprint = "";
   main.removeAttribute("aria-busy");
-  nav.hidden = true;
+  nav.hidden = menuButton.hidden = true;
   userInfo.replaceChildren();
   connectionStatus.textContent = "";
   alertBadge.replaceChildren();
@@ -71,26 +96,35 @@ async function handleSignOut() {
   }
 }
 
+/** Mounts the view that the fragment names: #VIEW?PARAMETERS, or #nodes/ID_OR_NAME. */
 function route() {
-  const [requested, query] = location.hash.slice(1).split("?");
+  const [path, query] = location.hash.slice(1).split("?");
+  const [requested, item] = path.split("/");
   const name = Object.hasOwn(VIEWS, requested) ? requested : "overview";
-  for (const link of nav.children) {
-    if (link.getAttribute("href") === `#${name}`) {
-      link.setAttribute("aria-current", "page");
-    } else {
-      link.removeAttribute("aria-current");
+  const view = name === "nodes" && item ? node : VIEWS[name];
+  nav.querySelector("[aria-current]")?.removeAttribute("aria-current");
+  nav.querySelector(`[href="#${name}"]`).setAttribute("aria-current", "page");
+  setMenuOpen(false);
+  const heading = el("div");
+  const toolbar = el("div", { class: "buttons" });
+  const container = el("div", { class: "stack" });
+  const setTitle = (title, ...description) => {
+    if (heading.isConnected) {
+      document.title = `${title} – WireGuard Fabric`;
+      render(heading, view === node && link("← All nodes", "nodes"), el("h1", {}, title), el("p", { class: "soft" }, ...description));
     }
-  }
-  const view = VIEWS[name];
-  document.title = `${view.title} – WireGuard Fabric`;
-  const container = el("div", {});
-  const toolbar = el("div", { class: "tools" });
-  main.replaceChildren(el("div", { class: "title" }, el("h1", {}, view.title), toolbar), el("p", { class: "loading" }, "Loading…"), container);
+  };
+  main.replaceChildren(el("div", { class: "bar title" }, heading, toolbar), el("p", { class: "loading" }, "Loading…"), container);
   main.setAttribute("aria-busy", "true");
+  setTitle(view.title, view.description);
   activeView = view.mount(container, {
     canWrite: session.access !== "viewer",
     isAdmin: session.access === "admin",
-    search: new URLSearchParams(query).get("find") ?? "",
+    item,
+    params: new URLSearchParams(query),
+    setParams: (params) => history.replaceState(null, "", fragment(path, params)),
+    setTitle,
+    drafts,
     toolbar,
     refresh: () => refresh(true),
   });
@@ -110,9 +144,8 @@ async function refresh(force) {
     const fingerprint = JSON.stringify([cluster.revision, cluster.epoch, cluster.nodes, cluster.leader, cluster.managers]);
     unchangedPolls = fingerprint === lastFingerprint ? unchangedPolls + 1 : 0;
     if (force || unchangedPolls % MAX_UNCHANGED_POLLS === 0) {
-      const isActive = () => view === activeView && session !== null;
-      await view.update(cluster, isActive);
-      if (isActive()) {
+      await view.update(cluster);
+      if (view === activeView) {
         main.removeAttribute("aria-busy");
       }
     }
@@ -146,8 +179,10 @@ addEventListener("hashchange", () => {
   } else if (session !== null && location.hash !== "#main") {
     route();
     main.focus();
+    scrollTo(0, 0);
   }
 });
+menuButton.addEventListener("click", () => setMenuOpen(menuButton.getAttribute("aria-expanded") !== "true"));
 document.addEventListener("visibilitychange", () => document.hidden || refresh(true));
 setInterval(refreshRelativeTimes, 1_000);
 

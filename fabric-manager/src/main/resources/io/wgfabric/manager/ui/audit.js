@@ -1,69 +1,99 @@
-import { get, list } from "./api.js";
-import { button, el, render, status, table } from "./dom.js";
+// Audit log view. The manager searches all retained entries; the filters are kept in the URL, so they can be shared.
+import { get } from "./api.js";
+import { notify } from "./dialog.js";
+import { button, count, el, field, input, nodeLink, render, select, twoLines } from "./dom.js";
+import { table } from "./table.js";
 
 export const title = "Audit log";
+export const description = "Every change to the cluster, and the requests that were rejected.";
 
 const PAGE_SIZE = 50;
+const TYPING_DELAY_MILLIS = 250;
+const MAX_FILTER_LENGTH = 256;
 
-export function mount(container) {
-  const rows = el("div", {});
-  const older = button("Older", "older", () => movePage(-PAGE_SIZE));
-  const newer = button("Newer", "newer", () => movePage(PAGE_SIZE));
-  const newest = button("Newest", "newest", () => {
-    after = null;
-    draw();
-  });
-  let after = null;
-  let page = null;
-  let isCurrent = () => true;
-  container.append(el("div", { role: "group", "aria-label": "Audit log pagination" }, older, " ", newer, " ", newest), el("br"), rows);
+const TIME_FILTERS = ["since", "until"];
 
-  function movePage(offset) {
-    const start = page.items.length > 0 ? page.items[0].number - 1 : 0;
-    after = Math.max(page.first - 1, start + offset);
-    draw();
+export const search = (filters) => get(`/v1/audit/search?${new URLSearchParams(filters)}`);
+
+const named = (id, name) => (name && id.startsWith("n-") ? nodeLink(name, id) : el("span", { title: id }, name ?? id));
+
+export function auditTable(caption, matches, emptyText) {
+  return el("div", { class: "audit" }, table(caption, ["Action", "Time (UTC)", "Actor", "Subject", "Detail"],
+    matches.map(({ entry, actorName, subjectName, rejected }) => [
+      twoLines(entry.action, rejected && el("span", { class: "status refused" }, entry.outcome === "accepted" ? "rejected" : entry.outcome)),
+      el("span", { title: `Entry ${entry.number}, revision ${entry.revision}` }, entry.time.slice(0, 19).replace("T", " ")),
+      twoLines(named(entry.actor.id, actorName), entry.actor.kind.toLowerCase() + (entry.actor.from ? ` from ${entry.actor.from}` : "")),
+      named(entry.subject, subjectName),
+      entry.detail]),
+    emptyText, { sortable: false }));
+}
+
+function filterForm(params) {
+  const text = (name, placeholder) => input(name, { type: "search", placeholder, maxlength: MAX_FILTER_LENGTH, value: params.get(name) });
+  const choice = (name, ...options) => select(name, [["", "All"], ...options], params.get(name));
+  const time = (name) => input(name, { type: "datetime-local", max: "9999-12-31T23:59", value: params.get(name) });
+  return el("form", { role: "search", class: "card filters" },
+    field("Search", text("text", "Any text")),
+    field("Actor", text("actor", "Name or ID")),
+    field("Subject", text("subject", "Name or ID")),
+    field("Action", choice("action", ...params.getAll("action").map((action) => [action, action]))),
+    field("Outcome", choice("rejected", ["false", "Accepted"], ["true", "Rejected"])),
+    field("Log", choice("nodes", ["false", "Main log"], ["true", "Node log"])),
+    field("From (UTC)", time("since")),
+    field("Until (UTC)", time("until")));
+}
+
+export function mount(container, context) {
+  const form = filterForm(context.params);
+  const rows = el("div");
+  const newer = button("Newer", "newer", () => turnTo(cursors.slice(0, -1)));
+  const older = button("Older", "older", () => turnTo([...cursors, next]));
+  /** The cursors that lead from the first page to the displayed one. */
+  let cursors = [];
+  let next;
+  let latestRequest = 0;
+  let typingTimer;
+
+  const filters = () => [...new FormData(form)].map(([name, value]) => [name, value.trim()]).filter(([, value]) => value !== "");
+
+  function turnTo(newCursors) {
+    cursors = [...new Set(newCursors)];
+    draw().catch((error) => notify(error.message, true));
+  }
+
+  function onFiltersChanged() {
+    context.setParams(filters());
+    clearTimeout(typingTimer);
+    typingTimer = setTimeout(() => turnTo([]), TYPING_DELAY_MILLIS);
+  }
+
+  function clearFilters() {
+    for (const control of form.elements) {
+      control.value = "";
+    }
+    onFiltersChanged();
   }
 
   async function draw() {
-    const requestedAfter = after;
-    const [response, ...subjects] = await Promise.all([
-      get(`/v1/audit?limit=${PAGE_SIZE}${after === null ? "" : `&after=${after}`}`), list("/v1/nodes?all=true"), list("/v1/operators")]);
-    const names = new Map(subjects.flat().map((subject) => [subject.id, subject.name]));
-    const displayName = (id) => el("span", { title: id }, names.get(id) ?? id);
-    if (requestedAfter !== after || !isCurrent()) {
+    const request = ++latestRequest;
+    const page = await search([
+      ...filters().map(([name, value]) => [name, TIME_FILTERS.includes(name) ? new Date(`${value}Z`).toISOString() : value]),
+      ...cursors.slice(-1).map((cursor) => ["before", cursor]),
+      ["limit", PAGE_SIZE]]);
+    if (request !== latestRequest) {
       return;
     }
-    if (after !== null && response.items.length === 0) {
-      after = null;
-      await draw();
-      return;
-    }
-    page = response;
-    const items = [...page.items].reverse();
-    older.disabled = items.length === 0 || items.at(-1).number <= page.first;
-    newer.disabled = after === null;
-    newest.disabled = after === null;
-    render(rows, table(after === null ? "Latest entries, newest first" : "Entries, newest first",
-      ["No.", "Time", "Actor", "Action", "Subject", "Outcome", "Detail"],
-      items.map((entry) => [String(entry.number),
-        el("span", { class: "mono" }, entry.time.replace("T", " ").replace(/\.\d+Z$|Z$/, "Z")),
-        el("span", {}, entry.actor.user ? userLabel(entry.actor.user) : displayName(entry.actor.id), el("small", {}, entry.actor.kind.toLowerCase() + (entry.actor.from ? ` from ${entry.actor.from}` : ""))),
-        entry.action, displayName(entry.subject),
-        entry.outcome === "accepted" ? status("accepted") : el("span", { class: "status refused" }, entry.outcome),
-        entry.detail]),
-      "No audit log entries."));
+    const actions = form.elements.action;
+    actions.append(...page.actions.filter((action) => ![...actions].some(({ value }) => value === action)).map((action) => new Option(action)));
+    next = page.next;
+    newer.disabled = cursors.length === 0;
+    older.disabled = next === undefined;
+    render(rows, auditTable(`${count(page.total, "entry", "entries")}, newest first${cursors.length > 0 ? `, page ${cursors.length + 1}` : ""}`,
+      page.items, "No entries match these filters."));
   }
 
-  return {
-    async update(cluster, isActive) {
-      isCurrent = isActive;
-      if (after === null) {
-        await draw();
-      }
-    },
-  };
-}
-
-function userLabel(user) {
-  return `${user.access.toLowerCase()}:${user.name} (${user.subject})`;
+  form.addEventListener("input", onFiltersChanged);
+  context.toolbar.append(button("Clear filters", "clear", clearFilters));
+  container.append(form, rows, el("div", { class: "buttons", role: "group", "aria-label": "Audit log pagination" }, newer, older));
+  return { update: draw };
 }

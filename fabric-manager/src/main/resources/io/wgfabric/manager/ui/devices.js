@@ -1,10 +1,13 @@
 // Devices view: WireGuard clients without an agent. Token holders can also add their own device without signing in.
 import { byName, list, mutate } from "./api.js";
+import { copyable } from "./clipboard.js";
 import { runAction } from "./dialog.js";
-import { button, checkbox, download, el, field, form, formatBytes, input, mono, qrCode, relativeTime, render, splitList, status, table } from "./dom.js";
-import { actionButtons } from "./nodes.js";
+import { button, checkbox, count, download, el, field, form, input, nodeLink, qrCode, relativeTime, render, splitList, status } from "./dom.js";
+import { actionButtons, transfer } from "./nodes.js";
+import { table } from "./table.js";
 
 export const title = "Devices";
+export const description = "Phones and laptops that connect through a gateway with a standard WireGuard app.";
 
 /** Downloads the file under a unique name, because WireGuard rejects the browser's "phone (1).conf" for a duplicate. */
 const downloadConfig = (created) => download(created.fileName.replace(".", `-${crypto.randomUUID().slice(0, 3)}.`), created.file);
@@ -34,7 +37,7 @@ function addDeviceForm(fields, send) {
 
 /** Renders the self-service page that a device join link opens. */
 export function mountJoinPage(container, token) {
-  container.replaceChildren(el("h1", {}, "Add your device"), addDeviceForm([], (device) => mutate("POST", "/v1/devices/join", { token, device })));
+  container.replaceChildren(el("h1", { class: "title" }, "Add your device"), addDeviceForm([], (device) => mutate("POST", "/v1/devices/join", { token, device })));
 }
 
 export function mount(container, context) {
@@ -47,17 +50,17 @@ export function mount(container, context) {
       ...device,
       tags: splitList(values.tags),
       ttlSeconds: values.days ? Number(values.days) * 86_400 : undefined,
-    }).finally(context.refresh)), el("h2", {}, "Devices"));
+    }).finally(context.refresh)));
   }
   container.append(rows);
   return {
     async update() {
       const devices = (await list("/v1/nodes")).filter((node) => node.device).sort(byName);
-      render(rows, table(`${devices.length} devices`,
+      render(rows, table(count(devices.length, "device"),
         ["Name", "Status", "Address", "Gateway", "Handshake", "Transfer", "Expires", "Actions"],
         devices.map((node) => [
-          node.name, status(node.status), mono(node.addresses[0]), node.device.gateway ?? "–", relativeTime(node.lastSeen),
-          `↓ ${formatBytes(node.device.receivedBytes)} ↑ ${formatBytes(node.device.sentBytes)}`, relativeTime(node.device.expires), actionButtons(node, context),
+          nodeLink(node.name, node.id), status(node.status), copyable(node.addresses[0]), node.device.gateway ? nodeLink(node.device.gateway) : "–", relativeTime(node.lastSeen),
+          transfer(node.device), relativeTime(node.device.expires), actionButtons(node, context, { compact: true }),
         ]), "No devices."));
     },
   };

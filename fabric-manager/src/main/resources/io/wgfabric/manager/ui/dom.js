@@ -1,4 +1,7 @@
 // DOM helpers. External data is inserted as text or attribute values, never as markup.
+import { ICONS } from "./icons.js";
+
+const isPresent = (value) => value !== null && value !== undefined && value !== false;
 
 /** Creates an HTML element. The attribute "on" is a click handler; attributes that are false or null are omitted. */
 export function el(name, attributes = {}, ...children) {
@@ -15,42 +18,30 @@ function populate(element, attributes, children) {
       element.addEventListener("click", value);
     } else if (value === true) {
       element.setAttribute(name, "");
-    } else if (value !== false && value !== null && value !== undefined) {
+    } else if (isPresent(value)) {
       element.setAttribute(name, value);
     }
   }
-  element.append(...children.filter((child) => child !== null && child !== undefined && child !== false));
+  element.append(...children.filter(isPresent));
   return element;
 }
 
 /** Replaces a container's content and restores the focus, to a nearby element if the focused one is gone. */
 export function render(container, ...children) {
-  const key = container.contains(document.activeElement) ? document.activeElement.dataset.key : undefined;
-  container.replaceChildren(...children.filter((child) => child !== null));
+  const focused = document.activeElement;
+  const key = container.contains(focused) ? focused.dataset.key : undefined;
+  const withKey = () => (key === undefined ? [] : [...container.querySelectorAll(`[data-key="${CSS.escape(key)}"]`)]);
+  const position = withKey().indexOf(focused);
+  container.replaceChildren(...children.filter(isPresent));
   if (key !== undefined) {
-    const match = [...container.querySelectorAll("[data-key]")].find((element) => element.dataset.key === key);
-    (match ?? container.querySelector("[tabindex]"))?.focus();
+    (withKey()[position] ?? container.querySelector("[tabindex]"))?.focus({ preventScroll: true });
   }
 }
 
-/** A table with more columns than this is displayed as one card per row on narrow screens. */
-const MAX_COMPACT_COLUMNS = 5;
-
-/** Creates a table. Each row is an array of strings, elements or nulls; its first cell is the row header. */
-export function table(caption, columns, rows, emptyText) {
-  if (rows.length === 0) {
-    return el("p", { class: "card soft" }, emptyText);
-  }
-  const body = rows.map((cells) =>
-    el("tr", {}, ...cells.map((cell, index) =>
-      index === 0
-        ? el("th", { scope: "row" }, cell)
-        : el("td", columns[index] === "Actions" ? { class: "actions" } : { "data-label": columns[index] }, cell ?? ""))));
-  return el("div", { class: columns.length > MAX_COMPACT_COLUMNS ? "scroll wide" : "scroll", tabindex: "0", role: "region", "aria-label": caption },
-    el("table", {},
-      el("caption", {}, caption),
-      el("thead", {}, el("tr", {}, ...columns.map((column) => el("th", { scope: "col" }, column)))),
-      el("tbody", {}, ...body)));
+/** Creates a card that lists names with their values. Entries without a value are omitted. */
+export function properties(heading, entries) {
+  return el("section", { class: "card properties" }, el("h2", {}, heading),
+    el("dl", {}, ...entries.filter(([, value]) => isPresent(value)).flatMap(([name, value]) => [el("dt", {}, name), el("dd", {}, value)])));
 }
 
 export function summaryCards(entries) {
@@ -69,8 +60,24 @@ export function button(label, key, onClick, kind = "") {
   return el("button", { type: "button", class: kind, "data-key": key, on: onClick }, label);
 }
 
-/** Creates a link to a view, optionally with an initial search term. */
-export const link = (text, view, search) => el("a", { href: `#${view}${search ? `?${new URLSearchParams({ find: search })}` : ""}` }, text);
+export const icon = (name) => svg("svg", { class: "icon", viewBox: "0 0 20 20", "aria-hidden": "true" }, svg("path", { d: ICONS[name] }));
+
+export function iconButton(name, label, key, onClick, kind = "") {
+  return el("button", { type: "button", class: `plain ${kind}`, title: label, "aria-label": label, "data-key": key, on: onClick }, icon(name));
+}
+
+/** Returns the URL fragment of a view with its parameters. */
+export const fragment = (path, params) => `#${path}?${new URLSearchParams(params)}`.replace(/\?$/, "");
+
+export const link = (text, path, params) => el("a", { href: fragment(path, params), "data-key": path }, text);
+
+export const nodeLink = (name, id = name) => link(name, `nodes/${id}`);
+
+export const tagList = (tags) => el("span", { class: "tags" }, ...tags.map((tag) => el("span", {}, tag)));
+
+export const twoLines = (first, second) => el("span", {}, first, second && el("small", {}, second));
+
+export const count = (number, singular, plural = `${singular}s`) => `${number} ${number === 1 ? singular : plural}`;
 
 export const select = (name, options, selectedValue) =>
   el("select", { id: name, name }, ...options.map(([value, label]) => el("option", { value, selected: value === selectedValue }, label)));
@@ -126,7 +133,7 @@ function formatRelative(timestamp) {
 
 /** Displays a timestamp relative to now; refreshRelativeTimes() keeps it current. */
 export function relativeTime(timestamp) {
-  return timestamp ? el("time", { datetime: timestamp, title: timestamp }, formatRelative(timestamp)) : "–";
+  return timestamp ? el("time", { datetime: timestamp, title: timestamp, "data-sort": Date.parse(timestamp) }, formatRelative(timestamp)) : "–";
 }
 
 export function refreshRelativeTimes() {
@@ -140,8 +147,8 @@ export function refreshRelativeTimes() {
 
 export const formatAge = (seconds) => (seconds === undefined || seconds === null ? "–" : formatSeconds(seconds));
 
-export function formatBytes(count) {
-  let value = count;
+export function formatBytes(bytes) {
+  let value = bytes;
   for (const unit of ["B", "kB", "MB", "GB"]) {
     if (value < 1000) return `${Math.round(value)} ${unit}`;
     value /= 1000;

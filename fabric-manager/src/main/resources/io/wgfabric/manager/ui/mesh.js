@@ -1,12 +1,14 @@
 // Mesh view: the connectivity of each node pair, as reported in heartbeats. It fetches all pairs of a small mesh, and
 // only the selected node's pairs of a large one.
 import { byName, get, list } from "./api.js";
-import { el, field, formatAge, link, render, status, table } from "./dom.js";
+import { count, el, field, formatAge, link, nodeLink, render, status } from "./dom.js";
 import { matrix } from "./matrix.js";
 import { allPairs, countByState, handshakeLabel, isHubOrManager, nodePairs, otherEnd, pairClass, parseReport, pathLabel, STATES } from "./pairs.js";
 import { NARROW_WIDTH, ring } from "./ring.js";
+import { sortBy, table } from "./table.js";
 
 export const title = "Mesh";
+export const description = "The path that traffic takes between each pair of nodes.";
 
 /** Maximum number of nodes whose labels fit around the ring. */
 const MAX_RING_NODES = 40;
@@ -44,24 +46,23 @@ async function fetchNodeReports(node) {
 /** Orders pairs by state, worst first. */
 const bySeverity = (a, b) => STATES.indexOf(b.state) - STATES.indexOf(a.state) || (b.newest ?? 0) - (a.newest ?? 0);
 
-function pairTable(caption, pairs, nameOf) {
-  const visible = [...pairs].sort(bySeverity).slice(0, MAX_ROWS);
-  const omitted = pairs.length - visible.length;
-  return table(caption + (omitted > 0 ? ` (${omitted} more not shown)` : ""), ["Pair", "Path", "Last handshake"],
-    visible.map((pair) => [`${pair.a.name} – ${pair.b.name}`, el("span", { class: `status ${pairClass(pair)}` }, pathLabel(pair, nameOf)), handshakeLabel(pair)]),
-    "No node pairs. The mesh needs at least two active nodes.");
+function pairTable(pairs, nameOf) {
+  return table(count(pairs.length, "pair"), ["Pair", "Path", "Last handshake"],
+    [...pairs].sort(bySeverity).map((pair) =>
+      [`${pair.a.name} – ${pair.b.name}`, el("span", { class: `status ${pairClass(pair)}` }, pathLabel(pair, nameOf)), sortBy(pair.newest, handshakeLabel(pair))]),
+    "No node pairs. The mesh needs at least two active nodes.", { maxRows: MAX_ROWS });
 }
 
 /** Mounts the view. graphOnly omits the tables and the node selector. */
 export function mount(container, { graphOnly }) {
-  const description = el("p", { class: "soft" });
+  const topology = el("p", { class: "soft" });
   const select = el("select", { id: "chosen" });
   const graph = el("div", { class: "card picture" });
-  const tables = el("div", {});
+  const tables = el("div", { class: "stack" });
   let data = null;
   let selectedId = "";
   let optionsFingerprint = "";
-  container.append(...(graphOnly ? [graph] : [description, el("form", {}, field("Show pairs for", select)), el("br"), graph, tables]));
+  container.append(...(graphOnly ? [graph] : [el("div", { class: "bar" }, field("Show pairs for", select), topology), graph, tables]));
   select.addEventListener("change", () => selectNode(data.nodes.find((node) => node.id === select.value) ?? null));
   new ResizeObserver(() => draw()).observe(graph);
 
@@ -107,7 +108,7 @@ export function mount(container, { graphOnly }) {
     const nameOf = (id) => names.get(id) ?? id;
     const hasAllPairs = nodes.length <= MAX_MATRIX_NODES;
     const pairs = hasAllPairs ? allPairs(settings, nodes, reports) : selected === null ? [] : nodePairs(settings, selected, nodes, reports);
-    description.replaceChildren(`Topology: ${settings.topology}. Pre-shared keys: ${settings.presharedKeys ? "on" : "off"}. Hubs: ${[...settings.hubs].sort((a, b) => byName({ name: a }, { name: b })).join(", ") || "none"}.`);
+    topology.replaceChildren(`Topology: ${settings.topology}. Pre-shared keys: ${settings.presharedKeys ? "on" : "off"}. Hubs: ${[...settings.hubs].sort((a, b) => byName({ name: a }, { name: b })).join(", ") || "none"}.`);
     const props = { nodes, pairs, selected, selectNode, nameOf, width };
     if (nodes.length <= (width < NARROW_WIDTH ? MAX_RING_NODES_NARROW : MAX_RING_NODES)) {
       render(graph, ring(props), legend(),
@@ -122,14 +123,14 @@ export function mount(container, { graphOnly }) {
     }
     const summary = nodes.map((node) => {
       const counts = hasAllPairs ? countByState(pairs.filter((pair) => pair.a === node || pair.b === node)) : null;
-      return [node.name, status(node.status),
+      return [nodeLink(node.name, node.id), status(node.status),
         ...(counts === null ? [String(node.peers ?? 0)] : STATES.map((state) => counts[state]).map(String)),
-        formatAge(node.traffic?.newestHandshakeSeconds), formatAge(node.traffic?.oldestHandshakeSeconds)];
+        ...[node.traffic?.newestHandshakeSeconds, node.traffic?.oldestHandshakeSeconds].map((seconds) => sortBy(seconds, formatAge(seconds)))];
     });
     const fitsInTable = pairs.length <= MAX_ROWS && hasAllPairs;
     render(tables,
-      selected === null && !fitsInTable ? null : el("section", {}, el("h2", {}, selected === null ? "Node pairs" : `Pairs for ${selected.name}`),
-        pairTable(selected === null ? "All pairs, least healthy first" : "Least healthy first",
+      selected === null && !fitsInTable ? null : el("section", { class: "stack" }, el("h2", {}, selected === null ? "Node pairs" : `Pairs for ${selected.name}`),
+        pairTable(
           (selected === null ? pairs : pairs.filter((pair) => pair.a === selected || pair.b === selected))
             .map((pair) => (selected !== null && pair.b === selected ? { ...pair, a: selected, b: otherEnd(pair, selected) } : pair)), nameOf)),
       el("h2", {}, "Nodes"),

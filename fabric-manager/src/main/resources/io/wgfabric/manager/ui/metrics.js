@@ -1,51 +1,56 @@
-// Metrics view: a summary of this manager's /metrics. Use Prometheus and a dashboard for the full set.
-import { getText } from "./api.js";
-import { el, render, summaryCards, table } from "./dom.js";
+// Metrics view: charts of the history that this manager keeps in memory.
+import { get } from "./api.js";
+import { chart } from "./chart.js";
+import { count, el, formatBytes, relativeTime, render, select } from "./dom.js";
 
 export const title = "Metrics";
+export const description = "Recent activity, as seen by the manager that serves this page.";
 
-/** Parses the Prometheus text format into samples with a name, labels and a value. */
-function parse(body) {
-  return body.split("\n").map((line) => /^(\w+)(?:\{(.*)\})? (\S+)/.exec(line)).filter((match) => match !== null)
-    .map(([, name, labels, value]) => ({ name, labels: new Map([...(labels ?? "").matchAll(/(\w+)="([^"]*)"/g)].map((m) => [m[1], m[2]])), value: Number(value) }));
+const RANGES = [["15", "Last 15 minutes"], ["60", "Last hour"], ["360", "Last 6 hours"], ["1440", "Last 24 hours"]];
+
+const formatMillis = (millis) => (millis < 1000 ? `${Number(millis.toPrecision(3))} ms` : `${Number((millis / 1000).toPrecision(3))} s`);
+
+function charts({ intervals }, cluster) {
+  const total = (name) => intervals.reduce((sum, { activity }) => sum + activity[name], 0);
+  const counter = (label, tone, name) => ({ label, tone, value: ({ activity }) => activity[name] });
+  const timer = (noun, events, micros) => ({
+    summary: total(events) === 0 ? `No ${noun}s` : `${formatMillis(total(micros) / 1000 / total(events))} mean of ${count(total(events), noun)}`,
+    series: [{ label: "Mean", tone: "accent", value: ({ activity }) => (activity[events] === 0 ? 0 : activity[micros] / 1000 / activity[events]) }],
+    format: formatMillis,
+  });
+  return [
+    {
+      title: "Node availability",
+      summary: `${cluster.nodes.online} of ${cluster.nodes.total} online`,
+      series: [{ label: "Online", tone: "online", value: ({ online }) => online }, { label: "Offline", tone: "offline", value: ({ offline }) => offline }],
+    },
+    {
+      title: "Joins and departures",
+      summary: `${count(total("joins"), "join")}, ${count(total("departures"), "departure")}`,
+      series: [counter("Joins", "accent", "joins"), counter("Departures", "suspect", "departures")],
+    },
+    { title: "Key rotation duration", ...timer("rotation", "rotations", "rotationMicros") },
+    { title: "Write latency", ...timer("write", "commits", "commitMicros") },
+    { title: "Relayed traffic", summary: formatBytes(total("relayedBytes")), series: [counter("Forwarded", "accent", "relayedBytes")], format: formatBytes },
+    { title: "Rejected API requests", summary: count(total("rejectedRequests"), "request"), series: [counter("Rejected", "offline", "rejectedRequests")] },
+  ];
 }
 
-export function mount(container) {
+export function mount(container, context) {
+  const range = select("minutes", RANGES, context.params.get("minutes"));
+  range.setAttribute("aria-label", "Time range");
+  range.addEventListener("change", () => {
+    context.setParams({ minutes: range.value });
+    context.refresh();
+  });
+  context.toolbar.append(range);
   return {
-    async update() {
-      const samples = parse(await getText("/metrics"));
-      const samplesOf = (name) => samples.filter((sample) => sample.name === name);
-      const total = (name) => {
-        const matches = samplesOf(name);
-        return matches.length === 0 ? "–" : String(matches.reduce((sum, sample) => sum + sample.value, 0));
-      };
-      const routes = new Map();
-      for (const suffix of ["count", "sum"]) {
-        for (const sample of samplesOf(`fabric_http_requests_seconds_${suffix}`)) {
-          const route = `${sample.labels.get("method")} ${sample.labels.get("route")}`;
-          const totals = routes.get(route) ?? { count: 0, sum: 0 };
-          totals[suffix] += sample.value;
-          routes.set(route, totals);
-        }
-      }
-      const busiest = [...routes].filter(([route]) => !route.includes(" /ui/")).sort((a, b) => b[1].count - a[1].count).slice(0, 12);
+    async update(cluster) {
+      const history = await get(`/v1/metrics/history?minutes=${range.value}`);
       render(container,
-        summaryCards([
-          ["Watch streams", total("fabric_watch_streams")],
-          ["Joins", total("fabric_joins_total")],
-          ["Raft term", total("fabric_raft_term")],
-          ["Commit index", total("fabric_raft_commit_index")],
-          ["Applied index", total("fabric_raft_applied_index")],
-          ["Connected voters", total("fabric_raft_voters_connected")],
-          ["Dropped connections", total("fabric_connections_dropped_total")],
-          ["Drift events", total("fabric_netmap_drifts_total")],
-        ]),
-        el("h2", {}, "Requests"),
-        table("Busiest API routes since this manager started", ["Route", "Requests", "Mean latency"],
-          busiest.map(([route, { count, sum }]) => [route, String(count), `${((1000 * sum) / count).toFixed(1)} ms`]), "No requests yet."),
-        el("h2", {}, "Rejected requests"),
-        table("Requests rejected by this manager, by reason", ["Reason", "Count"],
-          samplesOf("fabric_http_rejections_total").map((sample) => [sample.labels.get("reason"), String(sample.value)]), "No rejected requests."));
+        el("div", { class: "columns" }, ...charts(history, cluster).map((definition) => chart(history, definition))),
+        el("p", { class: "soft" }, `The history of ${cluster.manager.name} began `, relativeTime(history.since), " and is lost when it restarts. For alerts and longer periods, scrape ",
+          el("a", { href: "/metrics" }, "/metrics"), " with Prometheus."));
     },
   };
 }

@@ -1,9 +1,12 @@
 // DNS view: records and upstream servers.
 import { byName, get, mutate } from "./api.js";
+import { copyable, copyableList } from "./clipboard.js";
 import { confirmDialog, runAction } from "./dialog.js";
-import { button, el, field, form, input, mono, render, table } from "./dom.js";
+import { button, el, field, form, input, nodeLink, render } from "./dom.js";
+import { table } from "./table.js";
 
 export const title = "DNS";
+export const description = "The names that nodes resolve in the overlay network.";
 
 async function removeRecord(name, context) {
   if (await confirmDialog(`Remove ${name}?`, "Nodes will no longer resolve this name.", "Remove", [], true)) {
@@ -26,14 +29,14 @@ function addRecordForm(context) {
 
 export function mount(container, context) {
   const rows = el("div", {});
-  container.append(...(context.canWrite ? [addRecordForm(context), el("br")] : []), rows);
+  container.append(...(context.canWrite ? [addRecordForm(context)] : []), rows);
   return {
     async update() {
       const dns = await get("/v1/dns");
       const names = dns.names.sort((a, b) => a.node - b.node || byName(a, b));
-      render(rows, table(`DNS records in ${dns.domain}, custom records first`, ["Name", "Type", "Target", "Actions"], [
-        ...dns.upstreams.map((rule) => [rule.domain, "upstream", mono(rule.servers.join(", ")), ""]),
-        ...names.map((row) => [row.name, row.type, mono(row.target),
+      render(rows, table(`DNS records in ${dns.domain}`, ["Name", "Type", "Target", "Actions"], [
+        ...dns.upstreams.map((rule) => [rule.domain, "upstream", copyableList(rule.servers), ""]),
+        ...names.map((row) => [row.node ? nodeLink(row.name) : row.name, row.type, copyable(row.target),
           context.canWrite && !row.node ? button("Remove", `${row.name} ${row.target}`, () => removeRecord(row.name, context), "danger") : ""]),
       ], "No DNS records."));
     },

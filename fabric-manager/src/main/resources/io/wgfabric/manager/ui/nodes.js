@@ -1,10 +1,13 @@
 import { byName, list, mutate } from "./api.js";
+import { copyableList } from "./clipboard.js";
 import { confirmDialog, runAction } from "./dialog.js";
-import { button, checkbox, el, field, formatAge, formatBytes, input, relativeTime, render, roleLabel, splitList, status, table } from "./dom.js";
+import { button, checkbox, count, el, field, formatBytes, iconButton, input, nodeLink, relativeTime, render, roleLabel, splitList, status, tagList, twoLines } from "./dom.js";
 import { isHub } from "./pairs.js";
+import { sortBy, table } from "./table.js";
 import { addNode } from "./tokens.js";
 
 export const title = "Nodes";
+export const description = "The managers, peers and devices in this cluster.";
 
 const nodePath = (node, suffix = "") => `/v1/nodes/${encodeURIComponent(node.id)}${suffix}`;
 
@@ -51,48 +54,48 @@ function availableActions(node) {
   return ["Edit", ...(node.device ? [] : ["Rotate"]), "Quarantine", "Remove"];
 }
 
-export function actionButtons(node, context, labels = availableActions(node)) {
-  if (!context.canWrite || labels.length === 0) {
-    return "";
-  }
-  return el("span", { class: "buttons", role: "group", "aria-label": `Actions for ${node.name}` },
-    ...labels.map((label) => button(label, `${node.id} ${label}`, async () => {
+/** Creates the buttons for a node's actions. Compact buttons, for table rows, display only an icon. */
+export function actionButtons(node, context, { labels = availableActions(node), compact = false } = {}) {
+  const create = (label, ...rest) => (compact ? iconButton(label.toLowerCase(), label, ...rest) : button(label, ...rest));
+  return context.canWrite && labels.length > 0 && el("span", { class: "buttons", role: "group", "aria-label": `Actions for ${node.name}` },
+    ...labels.map((label) => create(label, `${node.id} ${label}`, async () => {
       await ACTIONS[label](node);
       context.refresh();
     }, label === "Remove" ? "danger" : "")));
 }
 
+export const describeRole = (node) => roleLabel(node) + (isHub(node) ? ", hub" : "") + (node.ephemeral ? ", ephemeral" : "");
+
+export const transfer = ({ receivedBytes, sentBytes }) =>
+  sortBy(receivedBytes + sentBytes, [`↓ ${formatBytes(receivedBytes)}`, `↑ ${formatBytes(sentBytes)}`].map((text) => text.replaceAll(" ", "\u00a0")).join(" "));
+
 function row(node, context) {
-  const twoLines = (first, second) => el("span", {}, first, second && el("small", {}, second));
-  const tunnel = node.backend === undefined || node.backend === "none"
-    ? "–"
-    : el("span", { title: `${node.backend}; handshakes ${formatAge(node.traffic?.newestHandshakeSeconds)} to ${formatAge(node.traffic?.oldestHandshakeSeconds)} ago` },
-      twoLines(`${node.peers} sessions`, `↓\u00a0${formatBytes(node.traffic?.receivedBytes ?? 0)} ↑\u00a0${formatBytes(node.traffic?.sentBytes ?? 0)}`));
+  const traffic = node.device ?? node.traffic;
   return [
-    el("span", { title: node.id }, node.name, el("span", { class: "tags" }, ...node.tags.map((tag) => el("span", {}, tag)))),
+    el("span", {}, nodeLink(node.name, node.id), tagList(node.tags)),
     twoLines(el("span", {}, status(node.status), " ", node.rotation && status("rotating")), node.status === "online" ? null : node.cause),
-    twoLines(roleLabel(node) + (isHub(node) ? ", hub" : "") + (node.ephemeral ? ", ephemeral" : ""), node.version),
-    el("span", { class: "mono lines" }, node.addresses.join("\n")),
+    twoLines(describeRole(node), node.version),
+    copyableList(node.addresses),
     relativeTime(node.lastSeen),
-    tunnel,
-    actionButtons(node, context),
+    traffic ? transfer(traffic) : "–",
+    actionButtons(node, context, { compact: true }),
   ];
 }
 
 export function mount(container, context) {
-  const filter = el("input", { id: "filter", type: "search", placeholder: "name, address, status, tag", size: "32", value: context.search });
+  const filter = el("input", { id: "filter", type: "search", "aria-label": "Search", placeholder: "Search by name, address, status or tag", size: "40", value: context.params.get("find") });
   const rows = el("div", {});
   let nodes = [];
   let lastFingerprint = "";
-  const draw = (force) => {
+  const draw = () => {
     const query = filter.value.trim().toLowerCase();
     const matches = nodes.filter((node) =>
       [node.name, node.status, roleLabel(node), node.id, ...node.addresses, ...node.tags].some((text) => text.toLowerCase().includes(query)));
-    const fingerprint = JSON.stringify(matches);
-    if (force || fingerprint !== lastFingerprint) {
+    const fingerprint = JSON.stringify([matches, nodes.length]);
+    if (fingerprint !== lastFingerprint) {
       lastFingerprint = fingerprint;
-      render(rows, table(`${matches.length} of ${nodes.length} nodes`,
-        ["Name", "Status", "Role", "Addresses", "Last seen", "Tunnel", "Actions"],
+      render(rows, table(`${matches.length} of ${count(nodes.length, "node")}`,
+        ["Name", "Status", "Role", "Addresses", "Last seen", "Transfer", "Actions"],
         matches.map((node) => row(node, context)),
         nodes.length === 0 ? "No nodes yet. Create a join token to add one." : "No nodes match your search."));
     }
@@ -100,13 +103,15 @@ export function mount(container, context) {
   if (context.canWrite) {
     context.toolbar.append(button("Add node", "machine", () => addNode(context), "main"));
   }
-  filter.addEventListener("input", () => draw(false));
-  container.append(el("form", { role: "search" }, field("Search", filter)), el("br"), rows);
-  container.firstChild.addEventListener("submit", (event) => event.preventDefault());
+  filter.addEventListener("input", () => {
+    context.setParams(filter.value === "" ? {} : { find: filter.value });
+    draw();
+  });
+  container.append(el("div", { role: "search" }, filter), rows);
   return {
     async update() {
       nodes = (await list("/v1/nodes")).sort(byName);
-      draw(false);
+      draw();
     },
   };
 }

@@ -1,9 +1,11 @@
 // Operators view: operator credentials and the identity provider's group-to-role mappings.
 import { byName, get, list, mutate } from "./api.js";
 import { confirmDialog, runAction } from "./dialog.js";
-import { button, download, el, field, form, input, render, select, table } from "./dom.js";
+import { button, download, el, field, form, input, render, select } from "./dom.js";
+import { table } from "./table.js";
 
 export const title = "Operators";
+export const description = "The people and programs that can manage this cluster.";
 
 const ROLES = ["viewer", "operator", "admin"].map((role) => [role, role]);
 
@@ -35,8 +37,8 @@ function addOperatorForm(context) {
 }
 
 export function mount(container, context) {
-  const rows = el("div", {});
-  container.append(...(context.isAdmin ? [addOperatorForm(context), el("br")] : []), rows);
+  const rows = el("div", { class: "stack" });
+  container.append(...(context.isAdmin ? [addOperatorForm(context)] : []), rows);
   return {
     async update() {
       const [operators, { provider }] = await Promise.all([list("/v1/operators"), get("/v1/identity-provider")]);

@@ -1,15 +1,18 @@
 import { byName, list } from "./api.js";
-import { button, el, mono, render, status, summaryCards, table } from "./dom.js";
+import { copyable } from "./clipboard.js";
+import { button, el, nodeLink, render, status, summaryCards } from "./dom.js";
+import { table } from "./table.js";
 import * as mesh from "./mesh.js";
 import { addNode } from "./tokens.js";
 import * as issues from "./trouble.js";
 
 export const title = "Overview";
+export const description = "The health of the cluster and its tunnels.";
 
 export function mount(container, context) {
   const issuesPanel = el("div", {});
   const graphPanel = el("div", {});
-  const sidePanel = el("div", {});
+  const sidePanel = el("div", { class: "stack" });
   container.append(issuesPanel, el("div", { class: "overview" }, graphPanel, sidePanel));
   const graph = mesh.mount(graphPanel, { graphOnly: true });
   if (context.canWrite) {
@@ -28,7 +31,7 @@ export function mount(container, context) {
           ["Devices", String(nodes.length - agentNodes.length)],
         ]),
         table("Managers", ["Name", "Role", "Address"],
-          [...cluster.managers].sort(byName).map((manager) => [manager.name, status(manager.role), mono(manager.api)]),
+          [...cluster.managers].sort(byName).map((manager) => [nodeLink(manager.name, manager.id), status(manager.role), copyable(manager.api)]),
           "No managers."),
         cluster.managers.length < 3 ? el("p", { class: "card soft" }, "Run at least three managers to tolerate the failure of one.") : null);
       await graph.draw(nodes);

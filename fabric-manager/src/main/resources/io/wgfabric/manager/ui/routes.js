@@ -1,9 +1,12 @@
 // Routes view: subnet routes and hubs.
 import { byName, list, mutate } from "./api.js";
+import { copyable } from "./clipboard.js";
 import { confirmDialog, runAction } from "./dialog.js";
-import { button, checkbox, el, link, mono, render, status, table } from "./dom.js";
+import { button, checkbox, el, nodeLink, render, status } from "./dom.js";
+import { table } from "./table.js";
 
 export const title = "Routes";
+export const description = "Subnets, exit nodes and hubs that nodes make available to each other.";
 
 async function setRoute(node, network, approve, context) {
   const values = await confirmDialog(`${approve ? "Approve" : "Withdraw"} ${network}?`,
@@ -28,10 +31,18 @@ async function setHub(node, context) {
 function routeRow(node, network, context) {
   const approved = node.routes?.includes(network) ?? false;
   return [
-    el("span", {}, mono(network), network.endsWith("/0") && el("small", {}, "exit node")),
-    link(node.name, "nodes", node.name),
+    el("span", {}, copyable(network), network.endsWith("/0") && el("small", {}, "exit node")),
+    nodeLink(node.name, node.id),
     status(!approved ? "offered" : node.standbyRoutes?.includes(network) ? "standby" : "approved"),
     context.canWrite ? button(approved ? "Withdraw" : "Approve", `${node.id} ${network}`, () => setRoute(node, network, !approved, context), approved ? "danger" : "") : ""];
+}
+
+/** Lists the subnets that nodes advertise. A node that advertises an address pool offers to be a hub instead. */
+export function routeTable(nodes, cluster, context) {
+  const rows = nodes.flatMap((node) =>
+    (node.offeredRoutes ?? []).filter((network) => !cluster.pools.includes(network)).map((network) => routeRow(node, network, context)));
+  return table("Subnet routes", ["Subnet", "Router", "State", "Actions"], rows,
+    "No subnet routes. To advertise one, run “fabric peer advertise-routes 192.168.7.0/24” on the node.");
 }
 
 export function mount(container, context) {
@@ -39,15 +50,12 @@ export function mount(container, context) {
     async update(cluster) {
       const nodes = (await list("/v1/nodes")).sort(byName);
       const isPool = (network) => cluster.pools.includes(network);
-      const routes = nodes.flatMap((node) =>
-        (node.offeredRoutes ?? []).filter((network) => !isPool(network)).map((network) => routeRow(node, network, context)));
       const hubCandidates = nodes.filter((node) => node.backend !== "none").filter((node) => node.hub || node.role === "mgmt" || node.offeredRoutes?.some(isPool));
       render(container,
-        table("Subnet routes", ["Subnet", "Router", "State", "Actions"], routes,
-          "No subnet routes. To advertise one, run “fabric peer advertise-routes 192.168.7.0/24” on a node."),
+        routeTable(nodes, cluster, context),
         el("h2", {}, "Hubs"),
         table("Nodes that can forward traffic for other nodes", ["Node", "State", "Actions"],
-          hubCandidates.map((node) => [node.name, node.hub ? status("hub") : el("span", { class: "status offered" }, "eligible"),
+          hubCandidates.map((node) => [nodeLink(node.name, node.id), node.hub ? status("hub") : el("span", { class: "status offered" }, "eligible"),
             context.canWrite ? button(node.hub ? "Disable hub" : "Enable hub", `hub ${node.id}`, () => setHub(node, context)) : ""]),
           "No nodes are eligible to be a hub."));
     },

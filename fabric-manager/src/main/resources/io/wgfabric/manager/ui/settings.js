@@ -1,9 +1,11 @@
 // Settings view: mesh settings, backup download, and the status of the manager that serves this page.
 import { get, getBlob, mutate } from "./api.js";
+import { copyable, copyableList } from "./clipboard.js";
 import { confirmDialog, runAction } from "./dialog.js";
-import { button, checkbox, download, el, field, formatAge, input, mono, render, select, summaryCards, table } from "./dom.js";
+import { button, checkbox, download, field, formatAge, input, nodeLink, properties, render, select, summaryCards } from "./dom.js";
 
 export const title = "Settings";
+export const description = "Cluster-wide settings and backups.";
 
 const DAY_SECONDS = 86_400;
 
@@ -42,14 +44,14 @@ export function mount(container, context) {
           ["Key rotation", mesh.rotateEverySeconds ? `every ${formatAge(mesh.rotateEverySeconds)}` : "manual"],
           ["Pre-shared keys", mesh.presharedKeys ? "on" : "off"],
         ]),
-        el("h2", {}, "This manager"),
-        table(`Status of ${status.manager.name}`, ["Property", "Value"], [
-          ["Cluster", mono(status.cluster)],
+        properties("This manager", [
+          ["Name", nodeLink(status.manager.name, status.manager.id)],
+          ["Cluster", copyable(status.cluster)],
           ["Version", `${status.version}, feature level ${status.level}, epoch ${status.epoch}`],
           ["Raft", `${status.raft.role} in term ${status.raft.term}, committed ${status.raft.committed}, applied ${status.raft.applied}`],
-          ["State digest", mono(status.digest)],
-          ["Address pools", mono(status.pools.join(", "))],
-        ], ""));
+          ["State digest", status.digest && copyable(status.digest)],
+          ["Address pools", copyableList(status.pools)],
+        ]));
     },
   };
 }

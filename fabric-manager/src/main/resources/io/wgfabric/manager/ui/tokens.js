@@ -1,19 +1,13 @@
 import { list, mutate } from "./api.js";
+import { copy, copyable } from "./clipboard.js";
 import { confirmDialog, notify, runAction, showDialog } from "./dialog.js";
-import { button, checkbox, el, field, form, input, mono, qrCode, relativeTime, render, roleLabel, select, splitList, status, table } from "./dom.js";
+import { button, checkbox, count, el, field, form, input, qrCode, relativeTime, render, roleLabel, select, splitList, status } from "./dom.js";
+import { table } from "./table.js";
 
 export const title = "Tokens";
+export const description = "Join tokens admit new nodes to the cluster.";
 
 const TTL_OPTIONS = [["3600", "1 hour"], ["86400", "1 day"], ["604800", "7 days"], ["2592000", "30 days"]];
-
-async function copy(text) {
-  try {
-    await navigator.clipboard.writeText(text);
-    notify("Copied to clipboard");
-  } catch {
-    notify("Cannot access the clipboard. Select the text and copy it manually.", true);
-  }
-}
 
 /** Displays a new token. It cannot be retrieved again. */
 function showToken(container, created, onDone = () => container.replaceChildren()) {
@@ -83,7 +77,7 @@ export function mount(container, context) {
   const rows = el("div", {});
   let lastFingerprint = "";
   if (context.canWrite) {
-    container.append(createTokenForm(context), el("h2", {}, "Tokens"));
+    container.append(createTokenForm(context));
   }
   container.append(rows);
   return {
@@ -95,10 +89,10 @@ export function mount(container, context) {
       }
       lastFingerprint = fingerprint;
       tokens.sort((a, b) => b.created.localeCompare(a.created));
-      render(rows, table(`${tokens.length} tokens, newest first. Token secrets are not shown.`,
+      render(rows, table(`${count(tokens.length, "token")}. Token secrets are not shown.`,
         ["ID", "State", "Role", "Used", "Expires", "Tags", "Nodes", "Actions"],
         tokens.map((token) => [
-          mono(token.id), status(token.state),
+          copyable(token.id), status(token.state),
           roleLabel(token) + (token.name ? ` named ${token.name}` : "") + (token.ephemeral ? ", ephemeral" : "") + (token.needsApproval ? ", requires approval" : ""),
           `${token.used} of ${token.uses === 0 ? "unlimited" : token.uses}`,
           relativeTime(token.expires), [...token.tags].join(", "), String(token.nodes.length),

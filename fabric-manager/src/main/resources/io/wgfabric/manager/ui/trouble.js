@@ -1,6 +1,6 @@
 // Detects cluster health issues, most severe first. An offline device is not an issue, because phones sleep.
 import { byName, list } from "./api.js";
-import { el, link, relativeTime } from "./dom.js";
+import { el, link, nodeLink, relativeTime } from "./dom.js";
 import { actionButtons } from "./nodes.js";
 
 const MAX_LISTED_ISSUES = 10;
@@ -47,13 +47,13 @@ export async function renderBadge(container, cluster) {
 export function panel(cluster, nodes, context) {
   const issues = findIssues(cluster, nodes);
   if (issues.length === 0) {
-    return el("p", { class: "card status online" }, "All nodes are healthy");
+    return el("p", { class: "notice good" }, "All nodes are healthy");
   }
   return el("section", { class: `trouble ${severityClass(issues)}` },
     el("h2", {}, summary(issues)),
     el("ul", {}, ...issues.slice(0, MAX_LISTED_ISSUES).map((issue) =>
       el("li", { class: issue.critical ? "grave" : "mild" },
-        el("p", {}, issue.node && link(issue.node.name, "nodes", issue.node.name), " ", ...issue.text),
-        issue.node && actionButtons(issue.node, context, issue.actions)))),
+        el("p", {}, issue.node && nodeLink(issue.node.name, issue.node.id), " ", ...issue.text),
+        issue.node && actionButtons(issue.node, context, { labels: issue.actions })))),
     issues.length > MAX_LISTED_ISSUES && el("p", {}, link(`and ${issues.length - MAX_LISTED_ISSUES} more`, "nodes")));
 }

@@ -76,19 +76,43 @@ public final class RestExchange {
     }
 
     public <T> T parseBody(Class<T> type) {
-        if (request.body().length == 0) {
+        return parseJson(request.body(), type);
+    }
+
+    /**
+     * Parses the body as YAML if its media type is {@code application/yaml} (RFC 9512), and otherwise as JSON.
+     *
+     * @param exampleKey a key to suggest if the YAML document is not a mapping
+     */
+    public <T> T parseJsonOrYamlBody(Class<T> type, String exampleKey) {
+        String contentType = header("Content-Type");
+        if (contentType == null || !contentType.split(";", 2)[0].strip().equalsIgnoreCase("application/yaml")) {
+            return parseBody(type);
+        }
+        try {
+            return parseJson(
+                    Json.mapper().writeValueAsBytes(StrictYamlParser.parse(request.body(), "YAML", exampleKey)), type);
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
+        } catch (JacksonException e) {
+            throw invalid(JsonErrorFormatter.describe(e));
+        }
+    }
+
+    private static <T> T parseJson(byte[] json, Class<T> type) {
+        if (json.length == 0) {
             throw invalid("request must have a JSON body");
         }
         try {
-            RequiredFields.check(type, Json.mapper().readTree(request.body()));
+            RequiredFields.check(type, Json.mapper().readTree(json));
             T value = Json.mapper()
                     .readerFor(type)
                     .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                    .readValue(request.body());
+                    .readValue(json);
             if (value == null) {
                 throw invalid("request body must not be null");
             }
-            Json.requireValues(Json.mapper().createParser(request.body()));
+            Json.requireValues(Json.mapper().createParser(json));
             return value;
         } catch (JacksonException e) {
             throw invalid(JsonErrorFormatter.describe(e));

@@ -1,0 +1,53 @@
+package io.wgfabric.webui;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.assertions.PlaywrightAssertions;
+import io.wgfabric.api.common.NodeId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Gives each test a manager and a page on which an admin is signed in. A console error fails the test. */
+@Timeout(300)
+@Tag("browser")
+abstract class BrowserTestBase {
+    final HeadlessBrowser browser = new HeadlessBrowser();
+    BrowserTestCluster fabric;
+    Page page;
+
+    @BeforeEach
+    void signIn(@TempDir Path root) throws IOException {
+        PlaywrightAssertions.setDefaultAssertionTimeout(60_000);
+        fabric = new BrowserTestCluster(root, 1);
+        page = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric);
+    }
+
+    @AfterEach
+    void stop() {
+        List<String> errors = browser.consoleErrors();
+        browser.close();
+        fabric.close();
+        assertEquals(List.of(), errors, "unexpected errors in the browser console");
+    }
+
+    NodeId join(String name) throws IOException {
+        return fabric.nodes.join(name, fabric.createToken(1));
+    }
+
+    void confirm(String action) {
+        BrowserTestActions.button(page.locator("#dialog"), action).click();
+    }
+
+    /** Waits until the elements that match a selector have exactly these texts, in this order. */
+    void assertTexts(String selector, String... texts) {
+        assertThat(page.locator(selector)).hasText(texts);
+    }
+}

@@ -1,0 +1,90 @@
+package io.wgfabric.webui;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static io.wgfabric.webui.BrowserTestActions.button;
+import static io.wgfabric.webui.BrowserTestActions.navigate;
+import static io.wgfabric.webui.BrowserTestActions.row;
+
+import com.microsoft.playwright.Locator;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.core.state.InternalCommand;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests the node list and the page of a node. */
+class NodePagesBrowserTest extends BrowserTestBase {
+    @Test
+    void nodePageFollowsNodeUntilAfterItsRemoval() throws Exception {
+        NodeId id = join("gw-1");
+        Node node = fabric.view().node(id).orElseThrow();
+        fabric.submit(new InternalCommand.OfferRoutes(id, List.of(Prefix.parse("192.168.7.0/24"))));
+        fabric.submit(new InternalCommand.UpdateNode(
+                id, new NodeEndpoints(List.of(Address.parse("2001:db8::7")), 4000, 4001), null));
+        page.evaluate("() => location.assign('#nodes/gw-1')");
+
+        for (Object value :
+                List.of(node.addresses().get(1), node.keys().main(), "[2001:db8::7]:4000", "gw-1.fabric.internal")) {
+            button(page, "Copy " + value).click();
+            page.waitForCondition(() -> value.toString().equals(page.evaluate("() => navigator.clipboard.readText()")));
+        }
+        assertThat(row(page, "direct")).containsText("m1");
+        button(page, "Approve").click();
+        confirm("Approve");
+        assertThat(page.locator(".status.approved")).isVisible();
+
+        button(page, "Edit").click();
+        page.locator("#node-name").fill("gw-2");
+        page.locator("#node-tags").fill("berlin");
+        confirm("Save");
+        assertTexts("h1, .tags", "gw-2", "berlin");
+
+        fabric.nodes.stopHeartbeats("gw-1");
+        button(page, "Remove").click();
+        confirm("Remove");
+        assertTexts(".title .status", "removed");
+        assertThat(page.locator(".title button")).hasCount(0);
+        assertThat(page.locator(".audit tbody th")).containsText(new String[] {
+            "remove-node", "tag-node", "rename-node", "approve-routes", "update-node", "offer-routes", "join-node"
+        });
+
+        page.evaluate("() => location.assign('#nodes/unknown')");
+        assertTexts(".empty", "There is no node “unknown”.");
+        browser.discardErrorsWithStatus(404);
+    }
+
+    @Test
+    void sortOrderAndFocusSurviveUpdates() throws Exception {
+        join("web-10");
+        join("web-2");
+        navigate(page, "Nodes");
+
+        button(page, "Addresses").click();
+        assertTexts("tbody th", "m1", "web-10", "web-2");
+        button(page, "Name").dblclick();
+        join("web-3");
+
+        assertTexts("tbody th", "web-10", "web-3", "web-2", "m1");
+        assertTexts("[aria-sort=descending] :focus", "Name");
+    }
+
+    @Test
+    void sortsAddressesAndSizesNumericallyOnPhone() {
+        for (String pool : List.of("fd00:10::/64", "10.10.0.0/24", "fd00:a::/120", "10.9.0.0/16")) {
+            fabric.submit(new Command.AddPool(Prefix.parse(pool)));
+        }
+        page.setViewportSize(390, 844);
+        navigate(page, "Addresses");
+        assertThat(page.locator("nav")).isHidden();
+        Locator pools = page.getByLabel("Address pools").locator("tbody th");
+
+        button(page, "Pool").click();
+        assertThat(pools).containsText(new String[] {"10.9.0.0", "10.10.0.0", "fd00:a::", "fd00:10::"});
+        button(page, "Size").click();
+        assertThat(pools).containsText(new String[] {"fd00:a::", "10.9.0.0", "fd00:10::"});
+    }
+}
