@@ -1,0 +1,5 @@
+package: wgfabric
+output: generated/client.go
+generate:
+  models: true
+  client: true
