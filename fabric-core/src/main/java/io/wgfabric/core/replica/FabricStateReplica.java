@@ -298,12 +298,32 @@ public final class FabricStateReplica implements Fabric {
 
     private CompletionStage<CommandOutcome> propose(
             Actor actor, RequestId request, Command command, Executor appendExecutor) {
+        // This replica may not have learned yet that the level was raised.
+        return exceedsFeatureLevel(state, command)
+                ? barrier()
+                        .thenComposeAsync(ignored -> checkAndAppend(actor, request, command, appendExecutor), workers)
+                : checkAndAppend(actor, request, command, appendExecutor);
+    }
+
+    private static boolean exceedsFeatureLevel(FabricState state, Command command) {
+        Cluster cluster = state.cluster();
+        return cluster != null && cluster.level() < CommandRegistry.requiredFeatureLevel(command);
+    }
+
+    private CompletionStage<CommandOutcome> checkAndAppend(
+            Actor actor, RequestId request, Command command, Executor appendExecutor) {
         byte[] bytes;
         try {
             bytes = encode(actor, request, command);
             // Dry-run the command: one that throws would halt every replica once committed.
             FabricState before = state;
-            FabricState after = OfflineStateLoader.applyCommand(before, bytes).state();
+            var dryRun = OfflineStateLoader.applyCommand(before, bytes);
+            if (exceedsFeatureLevel(before, command) && dryRun.outcome() instanceof CommandOutcome.Rejected rejected) {
+                // It must stay out of the log, because an older manager halts on a command that it cannot decode.
+                return CompletableFuture.completedFuture(
+                        new CommandOutcome.Rejected(before.revision(), rejected.rejection()));
+            }
+            FabricState after = dryRun.state();
             if (log.hasFixedMembers() && FixedMembershipRule.isViolatedBy(actor, command, before, after)) {
                 return denied(FixedMembershipRule.MESSAGE);
             }
