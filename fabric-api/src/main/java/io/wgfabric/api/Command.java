@@ -302,8 +302,21 @@ public sealed interface Command {
         }
     }
 
-    /** Sets the OpenID Connect provider through which users sign in. Null disables sign-in and ends all sessions. */
-    record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {}
+    /**
+     * Sets the OpenID Connect provider through which users sign in. Null disables sign-in and ends all sessions. A
+     * confidential client keeps its stored secret, and is rejected if it has none; set one through the REST API.
+     */
+    record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {
+        @Override
+        public int contentFeatureLevel() {
+            return provider == null
+                            || (provider.ca() == null
+                                    && provider.clientAuthMethod() == null
+                                    && provider.authorizationParameters() == null)
+                    ? 1
+                    : 13;
+        }
+    }
 
     /** A command that only the cluster itself submits. Applications must not create or implement these. */
     non-sealed interface Internal extends Command {}

@@ -58,14 +58,29 @@ final class HeadlessBrowser implements AutoCloseable {
         static final DisplayProfile PHONE = new DisplayProfile(390, 844, false);
     }
 
+    /** An instance of its own that verifies certificates, or null to use the shared one. */
+    private final @Nullable Browser verifying;
+
+    HeadlessBrowser() {
+        verifying = null;
+    }
+
+    /** Starts a browser that verifies certificates with the NSS database in a home directory. */
+    HeadlessBrowser(Path home) {
+        verifying = launch(new BrowserType.LaunchOptions()
+                .setEnv(Map.of("HOME", home.toString()))
+                // Third-party pages load web fonts.
+                .setArgs(List.of("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1")));
+    }
+
     private static Browser chromium() {
         if (chromium == null || !chromium.isConnected()) {
-            chromium = launch();
+            chromium = launch(new BrowserType.LaunchOptions());
         }
         return chromium;
     }
 
-    private static Browser launch() {
+    private static Browser launch(BrowserType.LaunchOptions options) {
         for (Path program : List.of(CHROMIUM, NODE)) {
             if (!Files.isExecutable(program)) {
                 throw new AssertionError("this test requires " + program);
@@ -77,9 +92,7 @@ final class HeadlessBrowser implements AutoCloseable {
         System.setProperty("playwright.cli.dir", DRIVER_DIR.toAbsolutePath().toString());
         Playwright playwright = Playwright.create(new Playwright.CreateOptions()
                 .setEnv(Map.of("PLAYWRIGHT_NODEJS_PATH", NODE.toString(), "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
-        var options =
-                new BrowserType.LaunchOptions().setExecutablePath(CHROMIUM).setHeadless(true);
-        return playwright.chromium().launch(options);
+        return playwright.chromium().launch(options.setExecutablePath(CHROMIUM).setHeadless(true));
     }
 
     private static void unpackDriver() {
@@ -104,10 +117,10 @@ final class HeadlessBrowser implements AutoCloseable {
     }
 
     Page newPage(DisplayProfile display) {
-        BrowserContext context = chromium()
+        BrowserContext context = (verifying == null ? chromium() : verifying)
                 .newContext(new Browser.NewContextOptions()
-                        // The browser does not trust the cluster CA.
-                        .setIgnoreHTTPSErrors(true)
+                        // The shared browser does not trust the cluster CA.
+                        .setIgnoreHTTPSErrors(verifying == null)
                         .setPermissions(List.of("clipboard-read", "clipboard-write"))
                         .setColorScheme(display.dark() ? ColorScheme.DARK : ColorScheme.LIGHT)
                         .setReducedMotion(ReducedMotion.REDUCE)
@@ -161,5 +174,8 @@ final class HeadlessBrowser implements AutoCloseable {
     @Override
     public void close() {
         contexts.forEach(BrowserContext::close);
+        if (verifying != null) {
+            verifying.close();
+        }
     }
 }

@@ -4,6 +4,13 @@ import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import java.io.IOException;
+import java.net.Authenticator;
+import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
+import java.net.PasswordAuthentication;
+import java.net.Proxy;
+import java.net.URL;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -32,7 +39,7 @@ public final class ProxySettings {
     /** The JDK drops Basic credentials from a CONNECT request unless this property permits them. It is read once. */
     private static final String DISABLED_SCHEMES_PROPERTY = "jdk.http.auth.tunneling.disabledSchemes";
 
-    private static final Pattern URL = Pattern.compile(
+    private static final Pattern PROXY_URL = Pattern.compile(
             "(?:(?<scheme>[a-z0-9]+)://)?(?:(?<user>.*)@)?(?<host>[a-z0-9_.-]{1,253}|\\[[0-9a-f:.]{2,45}])"
                     + "(?::(?<port>[0-9]{1,5}))?/?",
             Pattern.CASE_INSENSITIVE);
@@ -41,12 +48,13 @@ public final class ProxySettings {
     private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.0/8", "::1");
 
     private final @Nullable String proxy;
-    private final @Nullable String authorization;
+    private final @Nullable String credentials;
     private final List<String> exceptions;
+    private final Authenticator authenticator = new ProxyAuthenticator();
 
-    private ProxySettings(@Nullable String proxy, @Nullable String authorization, List<String> exceptions) {
+    private ProxySettings(@Nullable String proxy, @Nullable String credentials, List<String> exceptions) {
         this.proxy = proxy;
-        this.authorization = authorization;
+        this.credentials = credentials;
         this.exceptions = exceptions;
     }
 
@@ -69,7 +77,7 @@ public final class ProxySettings {
         if (url.isEmpty()) {
             return NONE;
         }
-        Matcher parts = URL.matcher(url);
+        Matcher parts = PROXY_URL.matcher(url);
         if (!parts.matches()) {
             throw invalid("it is not a URL");
         }
@@ -83,7 +91,7 @@ public final class ProxySettings {
         String noProxy = variable(environment, NO_PROXY_VARIABLE).toLowerCase(Locale.ROOT);
         return new ProxySettings(
                 parts.group("host") + ":" + port,
-                parts.group("user") == null ? null : basicAuthorization(parts.group("user")),
+                parts.group("user") == null ? null : decodeCredentials(parts.group("user")),
                 Stream.concat(LOOPBACK.stream(), Stream.of(noProxy.split("[,\\s]+", -1)))
                         .filter(entry -> !entry.isEmpty())
                         .toList());
@@ -96,9 +104,9 @@ public final class ProxySettings {
                 : value;
     }
 
-    /** Encodes the user information of a URL as Basic credentials (RFC 7617), and lets the JDK send them. */
+    /** Decodes the user information of a URL to {@code USER:PASSWORD}, and lets the JDK send it (RFC 7617). */
     @SuppressWarnings("UnusedException") // the cause quotes part of the password
-    private static String basicAuthorization(String userInfo) {
+    private static String decodeCredentials(String userInfo) {
         String credentials;
         try {
             credentials = URLDecoder.decode(userInfo.replace("+", "%2B"), StandardCharsets.UTF_8);
@@ -106,8 +114,7 @@ public final class ProxySettings {
             throw invalid("write a percent sign in the credentials as %25");
         }
         System.getProperties().putIfAbsent(DISABLED_SCHEMES_PROPERTY, "");
-        byte[] bytes = (userInfo.contains(":") ? credentials : credentials + ":").getBytes(StandardCharsets.UTF_8);
-        return "Basic " + Base64.getEncoder().encodeToString(bytes);
+        return userInfo.contains(":") ? credentials : credentials + ":";
     }
 
     /** The message omits the value, which may contain a password. */
@@ -129,7 +136,33 @@ public final class ProxySettings {
 
     /** Returns the value of the {@code Proxy-Authorization} header, which is a secret. */
     Optional<String> authorization() {
-        return Optional.ofNullable(authorization);
+        return Optional.ofNullable(credentials)
+                .map(text -> "Basic " + Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Prepares a connection to an HTTP or HTTPS URL. The JVM's proxy properties apply if these settings do not. */
+    public HttpURLConnection open(URL url) throws IOException {
+        String hop = proxyFor(url.getHost() + ":" + (url.getPort() < 0 ? url.getDefaultPort() : url.getPort()))
+                .orElse(null);
+        if (hop == null) {
+            return (HttpURLConnection) url.openConnection();
+        }
+        var address = InetSocketAddress.createUnresolved(
+                UnderlayAddressFinder.hostOf(hop), Integer.parseInt(hop.substring(hop.lastIndexOf(':') + 1)));
+        var connection = (HttpURLConnection) url.openConnection(new Proxy(Proxy.Type.HTTP, address));
+        connection.setAuthenticator(authenticator);
+        return connection;
+    }
+
+    private final class ProxyAuthenticator extends Authenticator {
+        @Override
+        protected @Nullable PasswordAuthentication getPasswordAuthentication() {
+            if (credentials == null || getRequestorType() != RequestorType.PROXY) {
+                return null;
+            }
+            String[] parts = credentials.split(":", 2);
+            return new PasswordAuthentication(parts[0], parts[1].toCharArray());
+        }
     }
 
     /** Matches an entry of {@code NO_PROXY}: {@code *}, a prefix, or an address or domain with an optional port. */

@@ -6,9 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,5 +105,27 @@ class ProxySettingsTest {
     void appliesNoProxy(String noProxy, String manager, boolean proxied) {
         ProxySettings settings = ProxySettings.parse(Map.of("HTTPS_PROXY", "proxy", "no_proxy", noProxy));
         assertEquals(proxied, settings.proxyFor(manager).isPresent());
+    }
+
+    @Test
+    void opensUrlThroughProxyWithCredentials() throws IOException {
+        HttpServer proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        proxy.createContext("/", exchange -> {
+            try (exchange) {
+                boolean known =
+                        Objects.equals(exchange.getRequestHeaders().getFirst("Proxy-Authorization"), "Basic YTpi");
+                exchange.getResponseHeaders().set("Proxy-Authenticate", "Basic realm=\"test\"");
+                exchange.sendResponseHeaders(known ? 204 : 407, -1);
+            }
+        });
+        proxy.start();
+        try {
+            ProxySettings settings = ProxySettings.parse(Map.of(
+                    "HTTPS_PROXY", "http://a:b@127.0.0.1:" + proxy.getAddress().getPort()));
+            assertEquals(
+                    204, settings.open(URI.create("http://id.invalid/").toURL()).getResponseCode());
+        } finally {
+            proxy.stop(0);
+        }
     }
 }

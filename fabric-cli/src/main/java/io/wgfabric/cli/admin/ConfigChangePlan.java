@@ -350,7 +350,7 @@ final class ConfigChangePlan {
     }
 
     private void planSignIn(@Nullable JsonNode desired) {
-        if (desired == null || desired.equals(live.signIn)) {
+        if (desired == null || live.hasSignIn(desired)) {
             return;
         }
         if (desired.equals(DeclarativeClusterConfig.NONE)) {

@@ -54,7 +54,10 @@ final class CurrentClusterConfig {
     final JsonNode policy;
     final JsonNode signIn;
 
+    private final FabricClient client;
+
     CurrentClusterConfig(FabricClient client) {
+        this.client = client;
         pools = client.listPools().value().stream().map(PoolUsage::pool).toList();
         for (AddressAllocationInfo row : client.listAddresses().value()) {
             NodeName name = row.reservedFor();
@@ -75,6 +78,10 @@ final class CurrentClusterConfig {
         client.listOperators().value().forEach(operator -> operators.put(operator.name(), operator.access()));
         policy = client.getPolicy().json().optional("policy").orElse(DeclarativeClusterConfig.NONE);
         signIn = client.getIdentityProvider().json().optional("provider").orElse(DeclarativeClusterConfig.NONE);
+    }
+
+    boolean hasSignIn(JsonNode desired) {
+        return SignInSection.matches(desired, signIn, client);
     }
 
     DeclarativeClusterConfig export() {

@@ -186,8 +186,7 @@ public record DeclarativeClusterConfig(
             tree.set("policy", toTree(policy));
         }
         if (tree.has("signIn") && !tree.get("signIn").equals(NONE)) {
-            var signIn = YamlCodec.convert(tree.get("signIn"), IdentityProviderSettings.class, file);
-            tree.set("signIn", toTree(IdentityProviderSettings.of(signIn.provider())));
+            tree.set("signIn", SignInSection.read(tree.get("signIn"), input));
         }
         return YamlCodec.convert(tree, DeclarativeClusterConfig.class, file);
     }

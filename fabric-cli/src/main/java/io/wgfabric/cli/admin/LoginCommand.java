@@ -14,10 +14,7 @@ import io.wgfabric.core.crypto.PinnedTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.ApiResponses;
-import io.wgfabric.core.wire.ApiResponses.IdentityProviderInfo;
-import io.wgfabric.core.wire.ApiResponses.SignInOptions;
 import io.wgfabric.manager.devices.QrImage;
-import io.wgfabric.manager.oidc.OpenIdClient;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.manager.storage.OperatorCredentialFile;
 import java.io.IOException;
@@ -79,7 +76,7 @@ final class LoginCommand implements Callable<Integer> {
         if (file == null || existing == null || existing.signIn() == null) {
             printLink();
         } else {
-            signIn(existing, fetchProvider(ManagerApiClientFactory.anonymous(existing)), file);
+            signIn(existing, file);
         }
         return 0;
     }
@@ -96,34 +93,24 @@ final class LoginCommand implements Callable<Integer> {
         Path file = contexts.userCredentialFile(context);
         PinnedTrustManager trust =
                 new PinnedTrustManager(cluster, Bytes.parseHex(matcher.group(2)), InstantSource.system());
-        IdentityProviderInfo provider =
-                fetchProvider(new ControlPlaneClient(TlsContexts.context(trust), managerOption.addressStrings(), null));
+        // The handshake of any request yields the pinned CA.
+        new ControlPlaneClient(TlsContexts.context(trust), managerOption.addressStrings(), null)
+                .call("GET", "/v1/sign-in", null, Void.class);
         Bytes caCertificate = Certificates.encode(Objects.requireNonNull(trust.pinnedCa()));
-        signIn(new OperatorCredentialFile(cluster, managerOption.addressStrings(), caCertificate, ""), provider, file);
+        signIn(new OperatorCredentialFile(cluster, managerOption.addressStrings(), caCertificate, ""), file);
         contexts.use(context);
     }
 
-    private static IdentityProviderInfo fetchProvider(ControlPlaneClient client) throws IOException {
-        IdentityProviderInfo provider =
-                client.call("GET", "/v1/sign-in", null, SignInOptions.class).provider();
-        if (provider == null) {
-            throw new IOException(
-                    "this cluster has no identity provider; request an operator credential file from an admin");
+    private void signIn(OperatorCredentialFile base, Path file) throws IOException, InterruptedException {
+        OperatorCredentialFile signedIn = ManagerApiClientFactory.signInClient()
+                .signIn(
+                        base,
+                        device -> printer.progress("Open " + device.verificationUri()
+                                + " in a browser and enter the code " + device.userCode() + ". Waiting for sign-in."));
+        if (Objects.requireNonNull(signedIn.signIn()).refreshToken() == null) {
+            printer.progress("This session will be short, because the identity provider issued no refresh token."
+                    + " Ask an admin to add offline_access to signIn.scopes.");
         }
-        return provider;
-    }
-
-    private void signIn(OperatorCredentialFile base, IdentityProviderInfo provider, Path file)
-            throws IOException, InterruptedException {
-        OpenIdClient.Tokens tokens = OpenIdClient.discover(provider.issuer(), provider.client())
-                .signInDevice(
-                        provider.scopes(),
-                        (verificationUrl, code) -> printer.progress("Open " + verificationUrl
-                                + " in a browser and enter the code " + code + ". Waiting for sign-in."));
-        var oidc = OperatorCredentialFile.OidcSession.of(
-                provider.issuer(), provider.client(), tokens.refreshToken(), provider.recheckSeconds());
-        OperatorCredentialFile signedIn =
-                new OperatorCredentialFile(base.cluster(), base.managers(), base.authority(), tokens.idToken(), oidc);
         ApiResponses.SessionInfo session = ManagerApiClientFactory.forOperator(signedIn)
                 .call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));

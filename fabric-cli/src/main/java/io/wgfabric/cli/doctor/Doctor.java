@@ -80,11 +80,12 @@ final class Doctor {
             checkNode(installation, installation.node());
         }
         try {
-            ClientWithTrust connection = operatorFile != null && (preferOperator || installation.node() == null)
-                    ? ManagerApiClientFactory.forOperatorWithTrust(operatorFile)
+            Path credential = preferOperator || installation.node() == null ? operatorFile : null;
+            ClientWithTrust connection = credential != null
+                    ? ManagerApiClientFactory.forOperatorWithTrust(credential)
                     : connect(installation);
             if (connection != null) {
-                checkManagers(installation, connection);
+                checkManagers(installation, connection, credential != null || installation.settings() != null);
             }
         } catch (IOException | CryptoException | ControlPlaneException e) {
             add(DiagnosticResult.failed("manager", "cannot query any manager", String.valueOf(e.getMessage())));
@@ -243,7 +244,8 @@ final class Doctor {
                 .isPresent();
     }
 
-    private void checkManagers(LocalNodeInfo installation, ClientWithTrust connection) throws IOException {
+    private void checkManagers(LocalNodeInfo installation, ClientWithTrust connection, boolean isPrivileged)
+            throws IOException {
         List<ManagerReport> reports =
                 new ManagerStatusCollector(connection.client(), connection.trust(), clock).probeAll();
         ProxySettings proxies = connection.client().proxies();
@@ -257,6 +259,9 @@ final class Doctor {
         findings.addAll(ManagerHealthChecks.checkState(reports));
         findings.addAll(ManagerHealthChecks.checkVersions(reports));
         findings.addAll(ManagerHealthChecks.checkPolicy(reports));
+        if (isPrivileged) {
+            findings.addAll(IdentityProviderCheck.run(connection.client(), reports));
+        }
         LocalNodeStore node = installation.node();
         if (node == null) {
             return;

@@ -2,6 +2,7 @@ package io.wgfabric.manager.server;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
@@ -11,6 +12,8 @@ import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.state.FeatureLevels;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -56,5 +59,26 @@ class UserFeatureLevelTest extends ClusterTestBase {
         await().until(() -> featureLevel(upgraded) == FeatureLevels.LATEST);
         String audit = submit(upgraded);
         assertTrue(audit.contains("admin:alice (1)"), audit);
+    }
+
+    @Test
+    void newProviderSettingsWaitForAllManagers() throws IOException {
+        cluster.init("m1", TestCluster.environment().withFeatureLevel(FeatureLevels.ON_DEMAND));
+        for (String setting : List.of("clientSecret: s", "authorizationParameters: {prompt: login}")) {
+            assertTrue(apply(setting).contains("feature level"), setting);
+        }
+        String audit = CapturedCliResult.executeIn(cluster.dataDirectory("m1"), "audit")
+                .out();
+        assertFalse(audit.contains("set-identity-provider"), "the command must not reach the log: " + audit);
+        assertEquals("+ sign-in\n1 change applied.\n", apply("recheckSeconds: 60"));
+    }
+
+    private String apply(String setting) throws IOException {
+        Path data = cluster.dataDirectory("m1");
+        Path file = Files.writeString(
+                data.resolveSibling("sso.yaml"),
+                "signIn: {issuer: 'https://127.0.0.1:1', client: fabric, roles: {network: admin}, " + setting + "}");
+        CapturedCliResult result = CapturedCliResult.executeIn(data, "apply", file.toString());
+        return result.out() + result.err();
     }
 }

@@ -234,6 +234,10 @@ public final class ClusterKeyring {
         return currentKeys().signer();
     }
 
+    SecretCipher sealer(FabricStateView view) {
+        return sealers.apply(view);
+    }
+
     /** Creates an encrypted backup of the cluster state. It uses the key that protects the cluster's secrets. */
     public byte[] backup(FabricState state, Instant now) {
         return Backup.seal(state, sealers.apply(OfflineStateLoader.viewOf(state)), now);

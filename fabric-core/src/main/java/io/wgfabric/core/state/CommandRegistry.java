@@ -54,6 +54,7 @@ import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.state.InternalCommand.RotateSealingKey;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.state.InternalCommand.SetGateways;
+import io.wgfabric.core.state.InternalCommand.SetIdentityProviderWithSecret;
 import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
 import io.wgfabric.core.state.InternalCommand.UpdateNode;
 import io.wgfabric.core.state.InternalCommand.UseRouter;
@@ -233,7 +234,13 @@ public final class CommandRegistry {
                     9,
                     SetIdentityProvider.class,
                     c -> admins("sign-in"),
-                    OperatorCredentialHandler::setProvider));
+                    OperatorCredentialHandler::setProvider),
+            define(
+                    "set-identity-provider/2",
+                    13,
+                    SetIdentityProviderWithSecret.class,
+                    c -> admins("sign-in"),
+                    OperatorCredentialHandler::setProviderWithSecret));
 
     private static final Map<Class<?>, CommandDefinition<?>> BY_TYPE =
             DEFINITIONS.stream().collect(Collectors.toMap(CommandDefinition::type, definition -> definition));

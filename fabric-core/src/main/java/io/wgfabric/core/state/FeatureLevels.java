@@ -20,6 +20,7 @@ package io.wgfabric.core.state;
  *   <li>11: users are recorded with their issuer and subject; nodes report that IPv6 is disabled;
  *       tokens for a name; stricter checks of names and rights.
  *   <li>12: nodes connect on demand, and managers relay encrypted packets.
+ *   <li>13: a client secret, a CA and authorization parameters for the identity provider.
  * </ul>
  *
  * <p>The text that the state machine produces is part of the state: it is hashed into the audit chain and stored with
@@ -30,7 +31,7 @@ public final class FeatureLevels {
     public static final int INITIAL = 1;
 
     /** The highest feature level (version of the replicated command set) that this build supports. */
-    public static final int LATEST = 12;
+    public static final int LATEST = 13;
 
     /** The feature level that introduced a shared clock. A majority of managers agree on timestamps. */
     public static final int CLUSTER_TIME = 3;

@@ -19,6 +19,7 @@ import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.PresharedKeyState;
 import io.wgfabric.api.security.SigningKeyType;
@@ -26,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -384,6 +386,32 @@ public sealed interface InternalCommand extends Command.Internal {
     record BypassHub(NodeId node, boolean bypassed) implements InternalCommand {
         public BypassHub {
             Objects.requireNonNull(node);
+        }
+    }
+
+    /**
+     * Sets the identity provider together with a new client secret.
+     *
+     * @param secretId a random number, so that a concurrent rotation of the sealing key notices the replacement
+     * @param sealing the generation of the sealing key that encrypts the secret
+     */
+    record SetIdentityProviderWithSecret(IdentityProvider provider, long secretId, Bytes secret, int sealing)
+            implements InternalCommand {
+        private static final String PREFIX = "oidc-client-";
+
+        public SetIdentityProviderWithSecret {
+            Objects.requireNonNull(provider.clientAuthMethod());
+            Objects.requireNonNull(secret);
+        }
+
+        /** Returns the name under which a client secret is stored. */
+        public static String secretName(long secretId) {
+            return PREFIX + Long.toHexString(secretId);
+        }
+
+        /** Returns the name of the client secret among the cluster's secrets. There is at most one. */
+        public static Optional<String> findSecret(SortedMap<String, Bytes> secrets) {
+            return secrets.tailMap(PREFIX).keySet().stream().findFirst().filter(name -> name.startsWith(PREFIX));
         }
     }
 }

@@ -12,6 +12,9 @@ import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.core.state.InternalCommand.SetIdentityProviderWithSecret;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Handles the commands for operators (API credentials) and the identity provider. One admin must always remain. */
 final class OperatorCredentialHandler {
@@ -42,6 +45,34 @@ final class OperatorCredentialHandler {
 
     static CommandHandlerResult setProvider(StateTransaction tx, Command.SetIdentityProvider command) {
         IdentityProvider provider = command.provider();
+        if (provider == null || provider.clientAuthMethod() == null) {
+            removeClientSecret(tx);
+        } else if (!provider.isSameClient(tx.requireCluster().provider())
+                || SetIdentityProviderWithSecret.findSecret(tx.secrets).isEmpty()) {
+            String message =
+                    "no client secret is stored for this issuer and client; supply one, or omit clientAuthMethod";
+            return rejected("sign-in", Reason.INVALID, message);
+        }
+        return storeProvider(tx, provider);
+    }
+
+    static CommandHandlerResult setProviderWithSecret(StateTransaction tx, SetIdentityProviderWithSecret command) {
+        if (command.sealing() != tx.sealing.generation()) {
+            return rejected("sign-in", Reason.SEALING_OUTDATED, "the sealing key was just rotated; retry the request");
+        }
+        if (!SealingKeyHandler.haveValidLengths(List.of(command.secret()))) {
+            return rejected("sign-in", Reason.INVALID, "the encrypted client secret is empty or too long");
+        }
+        removeClientSecret(tx);
+        tx.secrets = tx.secrets.plus(SetIdentityProviderWithSecret.secretName(command.secretId()), command.secret());
+        return storeProvider(tx, command.provider());
+    }
+
+    private static void removeClientSecret(StateTransaction tx) {
+        SetIdentityProviderWithSecret.findSecret(tx.secrets).ifPresent(name -> tx.secrets = tx.secrets.minus(name));
+    }
+
+    private static CommandHandlerResult storeProvider(StateTransaction tx, @Nullable IdentityProvider provider) {
         tx.cluster = tx.requireCluster().withProvider(provider);
         tx.events.add(new Event.IdentityProviderSet());
         return provider == null

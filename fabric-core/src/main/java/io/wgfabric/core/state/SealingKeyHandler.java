@@ -61,7 +61,7 @@ final class SealingKeyHandler {
     }
 
     /** Returns whether each byte string has 1 to {@link #MAX_BYTES} bytes. A decoded command can contain nulls. */
-    private static boolean haveValidLengths(Collection<Bytes> values) {
+    static boolean haveValidLengths(Collection<Bytes> values) {
         return values.stream()
                 .allMatch(value -> Objects.nonNull(value) && value.length() > 0 && value.length() <= MAX_BYTES);
     }

@@ -12,7 +12,9 @@ import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.IdentityProvider.ClientAuthMethod;
 import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
 import java.time.Duration;
 import java.util.Collections;
@@ -199,6 +201,11 @@ public final class ApiRequests {
      * @param scopes the scopes to request; defaults to {@code openid} and {@code profile}
      * @param groupsClaim the claim that lists a user's groups; defaults to {@code groups}
      * @param recheckSeconds how often an account is revalidated with the provider; defaults to 300
+     * @param ca the PEM certificates that the provider's TLS certificate must chain to; defaults to the Java trust store
+     * @param clientSecret the secret of a confidential client; never returned
+     * @param clientAuthMethod {@code client_secret_basic}, the default with a secret, or {@code client_secret_post};
+     *     without {@code clientSecret}, it keeps the stored secret
+     * @param authorizationParameters additional parameters of a browser's authorization request, such as {@code prompt}
      */
     public record IdentityProviderSettings(
             String issuer,
@@ -206,13 +213,28 @@ public final class ApiRequests {
             Map<String, @TextOf(Operator.AccessLevel.class) String> roles,
             @Nullable List<String> scopes,
             @Nullable String groupsClaim,
-            @Nullable Integer recheckSeconds) {
+            @Nullable Integer recheckSeconds,
+            @Nullable String ca,
+            @Nullable String clientSecret,
+            @Nullable @TextOf(ClientAuthMethod.class) String clientAuthMethod,
+            @Nullable Map<String, String> authorizationParameters) {
         public static IdentityProviderSettings of(IdentityProvider provider) {
             Map<String, String> roles = new TreeMap<>();
             provider.roles().forEach((group, access) -> roles.put(group, access.text()));
             int recheck = (int) provider.recheck().toSeconds();
             return new IdentityProviderSettings(
-                    provider.issuer(), provider.client(), roles, provider.scopes(), provider.groupsClaim(), recheck);
+                    provider.issuer(),
+                    provider.client(),
+                    roles,
+                    provider.scopes(),
+                    provider.groupsClaim(),
+                    recheck,
+                    provider.ca(),
+                    null,
+                    provider.clientAuthMethod() == null
+                            ? null
+                            : provider.clientAuthMethod().text(),
+                    provider.authorizationParameters());
         }
 
         /**
@@ -227,7 +249,10 @@ public final class ApiRequests {
                 throw new IllegalArgumentException("identity provider settings require the fields 'issuer', 'client'"
                         + " and 'roles'; each entry of 'scopes' must be a string");
             }
-            if (toString().contains(OperatorCredential.PREFIX)) {
+            if (clientSecret != null && !clientSecret.matches("(?!\\s*$)[ -~]{1,1024}")) {
+                throw new IllegalArgumentException("the client secret must be 1 to 1024 printable ASCII characters");
+            }
+            if (Json.mapper().writeValueAsString(this).contains(OperatorCredential.PREFIX)) {
                 throw new IllegalArgumentException("identity provider settings must not contain an operator credential;"
                         + " remove the value that starts with '" + OperatorCredential.PREFIX + "'");
             }
@@ -239,7 +264,22 @@ public final class ApiRequests {
                     Objects.requireNonNullElse(scopes, List.of("openid", "profile")),
                     Objects.requireNonNullElse(groupsClaim, "groups"),
                     parsed,
-                    Duration.ofSeconds(Objects.requireNonNullElse(recheckSeconds, 300)));
+                    Duration.ofSeconds(Objects.requireNonNullElse(recheckSeconds, 300)),
+                    ca,
+                    authMethod(),
+                    authorizationParameters);
+        }
+
+        private @Nullable ClientAuthMethod authMethod() {
+            if (clientAuthMethod != null) {
+                return ClientAuthMethod.parse(clientAuthMethod);
+            }
+            return clientSecret == null ? null : ClientAuthMethod.CLIENT_SECRET_BASIC;
+        }
+
+        @Override
+        public String toString() {
+            return "IdentityProviderSettings[" + issuer + "]";
         }
     }
 
@@ -248,8 +288,14 @@ public final class ApiRequests {
      *
      * @param code the code from a sign-in link or from the identity provider's redirect
      * @param state the provider's {@code state} parameter; omitted for a link
+     * @param iss the provider's {@code iss} parameter (RFC 9207), if it sent one
+     * @param error the error that the provider sent; {@code code} is then empty
      */
-    public record SignInRequest(String code, @Nullable String state) {
+    public record SignInRequest(
+            String code,
+            @Nullable String state,
+            @Nullable String iss,
+            @Nullable String error) {
         public SignInRequest {
             Objects.requireNonNull(code);
         }

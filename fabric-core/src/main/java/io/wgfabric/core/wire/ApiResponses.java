@@ -205,11 +205,14 @@ public final class ApiResponses {
             String issuer, String client, List<String> scopes, long recheckSeconds, String loginCommand) {}
 
     /**
-     * The cluster's single sign-on configuration.
+     * The cluster's identity provider settings.
      *
-     * @param provider the identity provider; absent if none is configured
+     * @param provider the settings without the client secret; absent if none is configured
+     * @param changed whether the request would change the settings or the client secret; present only in a dry run
      */
-    public record IdentityProviderResponse(ApiRequests.@Nullable IdentityProviderSettings provider) {}
+    public record IdentityProviderResponse(
+            ApiRequests.@Nullable IdentityProviderSettings provider,
+            @Nullable Boolean changed) {}
 
     /**
      * A single-use link for signing in to one manager's web UI.

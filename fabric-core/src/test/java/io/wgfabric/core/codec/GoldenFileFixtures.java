@@ -77,6 +77,16 @@ public final class GoldenFileFixtures {
     private static final ClusterId CLUSTER = ClusterId.of(3);
     private static final Revision REVISION = new Revision(42);
     private static final List<Prefix> POOLS = List.of(Prefix.parse("10.80.0.0/16"));
+    public static final IdentityProvider CONFIDENTIAL_PROVIDER = new IdentityProvider(
+            "https://id.example.net",
+            "fabric",
+            List.of("openid"),
+            "groups",
+            Map.of("network", Operator.AccessLevel.ADMIN),
+            Duration.ofMinutes(5),
+            "PEM",
+            IdentityProvider.ClientAuthMethod.CLIENT_SECRET_BASIC,
+            Map.of("prompt", "login", "access_type", "offline"));
     public static final IdentityProvider PROVIDER = new IdentityProvider(
             "https://id.example.net/realms/staff",
             "fabric",
@@ -286,6 +296,10 @@ public final class GoldenFileFixtures {
                 device.id(), device.name(), device.key(), List.of(), new TreeSet<>(), List.of(), false, null, null);
         commands.put("add-device-1-nulls", new InternalCommand.AddDevice(null, minimal, 1));
         commands.put("set-identity-provider-1", new Command.SetIdentityProvider(PROVIDER));
+        commands.put(
+                "set-identity-provider-2",
+                new InternalCommand.SetIdentityProviderWithSecret(
+                        CONFIDENTIAL_PROVIDER, 7, Bytes.of(new byte[] {1, 2, 3}), 1));
         commands.put("set-identity-provider-1-none", new Command.SetIdentityProvider(null));
         commands.put("add-tenant-1", new InternalCommand.AddTenant("tenant:acme"));
         commands.put("bypass-hub-1", new InternalCommand.BypassHub(NodeId.of(1), true));

@@ -173,4 +173,14 @@ class OperatorCredentialHandlerTest {
         assertTrue(lastEntry.contains(OperatorId.of(2).text()), lastEntry);
         assertFalse(lastEntry.contains("AAAAAAAA") || lastEntry.contains("0".repeat(64)), lastEntry);
     }
+
+    @Test
+    void rejectsClientSecretThatAnotherSealingKeyEncrypts() {
+        machine.raiseLevel(FeatureLevels.LATEST);
+        machine.assertRejects(
+                Reason.SEALING_OUTDATED,
+                operator(1),
+                new InternalCommand.SetIdentityProviderWithSecret(
+                        GoldenFileFixtures.CONFIDENTIAL_PROVIDER, 1, Bytes.of(new byte[1]), 7));
+    }
 }

@@ -51,6 +51,7 @@ import io.wgfabric.core.wire.CreateOperatorResponse;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.OperatorInfo;
 import io.wgfabric.core.wire.ProbeMessages;
+import io.wgfabric.core.wire.SignInMessages.IdentityProviderHealth;
 import io.wgfabric.core.wire.SigningKeyInfo;
 import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.core.wire.TokenInfo;
@@ -435,6 +436,16 @@ public final class FabricClient {
     /** Sets the identity provider. Admins only. */
     public ManagerResponse<IdentityProviderResponse> setIdentityProvider(IdentityProviderSettings settings) {
         return call("PUT", "/v1/identity-provider", settings, IdentityProviderResponse.class);
+    }
+
+    /** Reports whether {@link #setIdentityProvider} would change anything, including the secret. Admins only. */
+    public ManagerResponse<IdentityProviderResponse> compareIdentityProvider(IdentityProviderSettings settings) {
+        return call("PUT", "/v1/identity-provider?dryRun=true", settings, IdentityProviderResponse.class);
+    }
+
+    /** Makes one manager test its connection to the identity provider and the client's credentials. */
+    public ManagerResponse<IdentityProviderHealth> checkIdentityProvider() {
+        return get("/v1/identity-provider/health", IdentityProviderHealth.class);
     }
 
     /** Removes the identity provider, which revokes access for all its users. Admins only. */

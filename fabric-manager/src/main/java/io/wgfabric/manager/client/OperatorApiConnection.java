@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Holds an API client that is configured from a credential file. It picks up changes to the file's ID token, CA and
+ * Holds an API client that is configured from a credential file. It picks up changes to the file's credential, CA and
  * manager addresses. Thread-safe.
  */
 final class OperatorApiConnection {
@@ -19,14 +19,15 @@ final class OperatorApiConnection {
 
     OperatorApiConnection(Path file) throws IOException {
         this.file = file;
-        contents = OperatorCredentialFile.read(file).refreshIfDue(file);
+        contents = ManagerApiClientFactory.signInClient().readCurrent(file);
         client = ManagerApiClientFactory.forOperator(file);
     }
 
     /** Returns the API client, recreating it if the operator credential file has changed. */
     synchronized ControlPlaneClient client() {
         try {
-            OperatorCredentialFile current = OperatorCredentialFile.read(file).refreshIfDue(file);
+            OperatorCredentialFile current =
+                    ManagerApiClientFactory.signInClient().readCurrent(file);
             if (!current.equals(contents)) {
                 client = ManagerApiClientFactory.forOperator(file);
                 contents = current;

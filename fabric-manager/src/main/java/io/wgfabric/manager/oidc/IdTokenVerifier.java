@@ -7,38 +7,36 @@ import com.nimbusds.jose.jwk.source.ImmutableJWKSet;
 import com.nimbusds.jose.proc.BadJOSEException;
 import com.nimbusds.jose.proc.JWSVerificationKeySelector;
 import com.nimbusds.jose.proc.SecurityContext;
+import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import com.nimbusds.jwt.proc.BadJWTException;
+import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
+import com.nimbusds.jwt.proc.DefaultJWTProcessor;
 import com.nimbusds.oauth2.sdk.id.ClientID;
 import com.nimbusds.oauth2.sdk.id.Issuer;
 import com.nimbusds.openid.connect.sdk.Nonce;
 import com.nimbusds.openid.connect.sdk.claims.IDTokenClaimsSet;
+import com.nimbusds.openid.connect.sdk.validators.BadJWTExceptions;
 import com.nimbusds.openid.connect.sdk.validators.IDTokenValidator;
 import io.wgfabric.api.security.Actor;
 import java.text.ParseException;
-import java.time.Instant;
-import java.util.List;
-import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Verifies ID tokens against a fixed set of a provider's signing keys. Never blocks. Thread-safe. */
+/** Verifies ID tokens and UserInfo responses against a fixed set of a provider's signing keys. Never blocks. Thread-safe. */
 public final class IdTokenVerifier {
-    /**
-     * The claims of a verified ID token.
-     *
-     * @param subject the provider's stable ID for the user
-     * @param name the user's display name, in at most 64 printable ASCII characters
-     */
-    public record Claims(String subject, String name, List<String> groups, Instant issuedAt, Instant expiresAt) {}
+    private static final Set<JWSAlgorithm> ALGORITHMS = Stream.concat(
+                    JWSAlgorithm.Family.RSA.stream(), JWSAlgorithm.Family.EC.stream())
+            .collect(Collectors.toUnmodifiableSet());
 
     private final JWKSet keys;
     private final IDTokenValidator validator;
 
     IdTokenVerifier(Issuer issuer, ClientID clientId, JWKSet keys) {
         this.keys = keys;
-        var selector = new JWSVerificationKeySelector<SecurityContext>(
-                JWSAlgorithm.Family.SIGNATURE, new ImmutableJWKSet<>(keys));
+        var selector = new JWSVerificationKeySelector<SecurityContext>(ALGORITHMS, new ImmutableJWKSet<>(keys));
         validator = new IDTokenValidator(issuer, clientId, selector, null);
     }
 
@@ -54,18 +52,17 @@ public final class IdTokenVerifier {
 
     /**
      * Verifies a token's signature, issuer, audience and authorized party (OpenID Connect Core 1.0 section 3.1.3.7).
-     * One minute of clock skew is tolerated, so the caller must enforce {@link Claims#expiresAt}.
+     * One minute of clock skew is tolerated, so the caller must enforce {@link ProviderClaims#expiresAt}.
      *
      * @param nonce null for a token that was not requested by a browser
      */
-    public Claims verify(String idToken, @Nullable String nonce, String groupsClaim) throws SignInRejectedException {
+    public ProviderClaims verify(String idToken, @Nullable String nonce) throws SignInRejectedException {
         IDTokenClaimsSet claims;
         try {
-            claims = validator.validate(SignedJWT.parse(idToken), nonce == null ? null : new Nonce(nonce));
+            claims = validator.validate(parse(idToken), nonce == null ? null : new Nonce(nonce));
         } catch (BadJWTException e) {
-            throw new SignInRejectedException(
-                    "ID token has expired, was issued for another client ID, or belongs to another sign-in attempt");
-        } catch (JOSEException | ParseException | BadJOSEException e) {
+            throw new SignInRejectedException(explain(e));
+        } catch (JOSEException | BadJOSEException e) {
             throw new SignInRejectedException("ID token is not signed by the identity provider");
         }
         // A provider may let any of its clients request a token that lists this one as an audience.
@@ -79,16 +76,53 @@ public final class IdTokenVerifier {
         if (!Actor.User.isValidSubject(subject)) {
             throw new SignInRejectedException("the subject of the ID token must have 1 to 255 printable characters");
         }
-        String name = Stream.of("preferred_username", "email")
-                .map(claims::getStringClaim)
-                .filter(Objects::nonNull)
-                .findFirst()
-                .orElse(subject);
-        return new Claims(
-                subject,
-                name.substring(0, Math.min(name.length(), Actor.MAX_LENGTH)).replaceAll("[^!-~]", "_"),
-                Objects.requireNonNullElse(claims.getStringListClaim(groupsClaim), List.of()),
-                claims.getIssueTime().toInstant(),
-                claims.getExpirationTime().toInstant());
+        return ProviderClaims.parse(claims.toJSONString());
+    }
+
+    private static SignedJWT parse(String token) throws SignInRejectedException {
+        String remedy = "; configure the provider to sign with RS256 or ES256, without encryption";
+        try {
+            SignedJWT jwt = SignedJWT.parse(token);
+            if (!ALGORITHMS.contains(jwt.getHeader().getAlgorithm())) {
+                throw new SignInRejectedException(
+                        "token is signed with " + jwt.getHeader().getAlgorithm() + remedy);
+            }
+            return jwt;
+        } catch (ParseException e) {
+            throw new SignInRejectedException("token is not a signed JWT" + remedy);
+        }
+    }
+
+    private static String explain(BadJWTException failure) {
+        if (failure.equals(BadJWTExceptions.EXPIRED_EXCEPTION)
+                || failure.equals(BadJWTExceptions.IAT_CLAIM_AHEAD_EXCEPTION)) {
+            return "ID token has expired or is not valid yet; if it is new, compare the clocks of the manager and the provider";
+        }
+        return "invalid ID token: " + failure.getMessage();
+    }
+
+    /** Verifies that a UserInfo response describes the given user, and its signature if it has one (section 5.3.2). */
+    public ProviderClaims verifyUserInfo(String response, String subject) throws SignInRejectedException {
+        ProviderClaims claims = ProviderClaims.parse(response.startsWith("{") ? response : verifiedPayload(response));
+        if (!claims.subject().equals(subject)) {
+            throw new SignInRejectedException(
+                    "the 'sub' claim of the UserInfo response is missing or names another user");
+        }
+        return claims;
+    }
+
+    private String verifiedPayload(String userInfo) throws SignInRejectedException {
+        var processor = new DefaultJWTProcessor<SecurityContext>();
+        processor.setJWSKeySelector(new JWSVerificationKeySelector<>(ALGORITHMS, new ImmutableJWKSet<>(keys)));
+        JWTClaimsSet issuer = new JWTClaimsSet.Builder()
+                .issuer(validator.getExpectedIssuer().getValue())
+                .build();
+        processor.setJWTClaimsSetVerifier(
+                new DefaultJWTClaimsVerifier<>(validator.getClientID().getValue(), issuer, null));
+        try {
+            return processor.process(parse(userInfo), null).toString();
+        } catch (JOSEException | BadJOSEException | SignInRejectedException e) {
+            throw new SignInRejectedException("invalid UserInfo response: " + e.getMessage());
+        }
     }
 }

@@ -3,62 +3,67 @@ package io.wgfabric.manager.oidc;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.oauth2.sdk.AuthorizationCode;
 import com.nimbusds.oauth2.sdk.AuthorizationCodeGrant;
-import com.nimbusds.oauth2.sdk.AuthorizationGrant;
-import com.nimbusds.oauth2.sdk.ErrorObject;
 import com.nimbusds.oauth2.sdk.GeneralException;
 import com.nimbusds.oauth2.sdk.RefreshTokenGrant;
 import com.nimbusds.oauth2.sdk.ResponseType;
 import com.nimbusds.oauth2.sdk.Scope;
-import com.nimbusds.oauth2.sdk.TokenRequest;
-import com.nimbusds.oauth2.sdk.TokenResponse;
-import com.nimbusds.oauth2.sdk.device.DeviceAuthorizationGrantError;
-import com.nimbusds.oauth2.sdk.device.DeviceAuthorizationRequest;
-import com.nimbusds.oauth2.sdk.device.DeviceAuthorizationResponse;
-import com.nimbusds.oauth2.sdk.device.DeviceAuthorizationSuccessResponse;
+import com.nimbusds.oauth2.sdk.auth.ClientSecretBasic;
+import com.nimbusds.oauth2.sdk.auth.Secret;
+import com.nimbusds.oauth2.sdk.device.DeviceCode;
 import com.nimbusds.oauth2.sdk.device.DeviceCodeGrant;
 import com.nimbusds.oauth2.sdk.http.HTTPRequest;
-import com.nimbusds.oauth2.sdk.http.HTTPResponse;
 import com.nimbusds.oauth2.sdk.id.ClientID;
-import com.nimbusds.oauth2.sdk.id.Issuer;
 import com.nimbusds.oauth2.sdk.id.State;
+import com.nimbusds.oauth2.sdk.pkce.CodeChallenge;
 import com.nimbusds.oauth2.sdk.pkce.CodeChallengeMethod;
 import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
 import com.nimbusds.oauth2.sdk.token.RefreshToken;
+import com.nimbusds.oauth2.sdk.util.URLUtils;
 import com.nimbusds.openid.connect.sdk.AuthenticationRequest;
 import com.nimbusds.openid.connect.sdk.Nonce;
-import com.nimbusds.openid.connect.sdk.OIDCTokenResponse;
-import com.nimbusds.openid.connect.sdk.OIDCTokenResponseParser;
 import com.nimbusds.openid.connect.sdk.op.OIDCProviderMetadata;
-import com.nimbusds.openid.connect.sdk.token.OIDCTokens;
+import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.IdentityProvider.ClientAuthMethod;
+import io.wgfabric.core.wire.ApiRequests.SignInRequest;
+import io.wgfabric.core.wire.SignInMessages.DeviceSignIn;
 import java.io.IOException;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.text.ParseException;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
- * OpenID Connect public client for one identity provider, built on the Nimbus SDK. Calls block for at most 10 seconds
- * per request. A rejection throws {@link SignInRejectedException}; any other {@link IOException} means that the
- * provider returned no usable response. Messages never contain tokens. Thread-safe.
+ * OpenID Connect client for one identity provider, built on the Nimbus SDK. Calls block. A rejection of the user throws
+ * {@link SignInRejectedException}; any other {@link IOException} means that the provider is failing or misconfigured.
+ * Messages never contain tokens or the client secret. Thread-safe.
  */
 public final class OpenIdClient {
-    private static final int TIMEOUT_MILLIS = 5_000;
-    private static final int MAX_JWKS_BYTES = 256 << 10;
-
     /** Maximum time for a user to confirm a device sign-in, even if the provider allows more. */
     private static final long MAX_DEVICE_SECONDS = 900;
 
-    /** Increase in the polling interval after a {@code slow_down} response (RFC 8628 section 3.5). */
-    private static final long SLOW_DOWN_SECONDS = 5;
+    /** RFC 8628 section 3.2. */
+    private static final long DEFAULT_POLL_SECONDS = 5;
 
-    /** The tokens that an identity provider issued. Without a refresh token, the sign-in ends with the ID token. */
-    public record Tokens(String idToken, @Nullable String refreshToken) {
+    private static final List<String> SECRET_PARAMETERS =
+            List.of("code", "code_verifier", "device_code", "refresh_token");
+
+    /** The tokens that an identity provider issued. A refresh need not return an ID token (Core section 12.2). */
+    public record Tokens(
+            String accessToken,
+            @Nullable String idToken,
+            @Nullable String refreshToken) {
         @Override
         public String toString() {
             return "Tokens";
@@ -97,165 +102,262 @@ public final class OpenIdClient {
         }
     }
 
-    private final OIDCProviderMetadata provider;
+    private final IdentityProvider provider;
+    private final Supplier<Optional<String>> clientSecret;
+    private final ProviderTransport transport;
+    private final OIDCProviderMetadata metadata;
     private final ClientID clientId;
 
-    private OpenIdClient(OIDCProviderMetadata provider, ClientID clientId) {
+    private OpenIdClient(
+            IdentityProvider provider,
+            Supplier<Optional<String>> clientSecret,
+            ProviderTransport transport,
+            OIDCProviderMetadata metadata) {
         this.provider = provider;
-        this.clientId = clientId;
-    }
-
-    /** Discovers a provider's endpoints (OpenID Connect Discovery 1.0 section 4). */
-    public static OpenIdClient discover(String issuer, String clientId) throws IOException {
-        if (!IdentityProvider.isSecureUrl(issuer)) {
-            throw new IOException("identity provider " + issuer + " must use HTTPS");
-        }
-        OIDCProviderMetadata metadata;
-        try {
-            metadata = OIDCProviderMetadata.resolve(new Issuer(issuer), TIMEOUT_MILLIS, TIMEOUT_MILLIS);
-        } catch (GeneralException | IOException e) {
-            throw providerError(issuer, e.getMessage());
-        }
-        return new OpenIdClient(metadata, new ClientID(clientId));
-    }
-
-    /** Returns the provider's browser sign-in URL (authorization code flow with PKCE, RFC 7636). */
-    public URI authorizationUri(SignInAttempt attempt, List<String> scopes) throws IOException {
-        return new AuthenticationRequest.Builder(ResponseType.CODE, scope(scopes), clientId, attempt.redirectUri())
-                .endpointURI(requireSecure(provider.getAuthorizationEndpointURI(), "browser sign-in"))
-                .state(new State(attempt.state()))
-                .nonce(new Nonce(attempt.nonce()))
-                .codeChallenge(attempt.verifier(), CodeChallengeMethod.S256)
-                .build()
-                .toURI();
-    }
-
-    public Tokens redeem(SignInAttempt attempt, String code) throws IOException {
-        return extractTokens(requestTokens(
-                new AuthorizationCodeGrant(new AuthorizationCode(code), attempt.redirectUri(), attempt.verifier())));
-    }
-
-    /** Exchanges a refresh token for new tokens. The identity provider refuses if the account is disabled. */
-    public Tokens refresh(String refreshToken) throws IOException {
-        Tokens refreshed = extractTokens(requestTokens(new RefreshTokenGrant(new RefreshToken(refreshToken))));
-        return refreshed.refreshToken() == null ? new Tokens(refreshed.idToken(), refreshToken) : refreshed;
+        this.clientSecret = clientSecret;
+        this.transport = transport;
+        this.metadata = metadata;
+        clientId = new ClientID(provider.client());
     }
 
     /**
-     * Signs in with the device authorization flow (RFC 8628). Blocks until the user confirms in a browser, for at most
-     * 15 minutes.
+     * Discovers a provider's endpoints (OpenID Connect Discovery 1.0 section 4).
      *
-     * @param prompt receives the URL to open and the code to enter or compare there
+     * @param clientSecret supplies the current secret for each request; empty for a public client
      */
-    public Tokens signInDevice(List<String> scopes, BiConsumer<URI, String> prompt)
-            throws IOException, InterruptedException {
-        DeviceAuthorizationSuccessResponse device = authorizeDevice(scopes);
-        prompt.accept(
-                Objects.requireNonNullElse(device.getVerificationURIComplete(), device.getVerificationURI()),
-                device.getUserCode().getValue());
-        long interval = Math.max(1, device.getInterval());
-        for (long waited = interval; waited < Math.min(device.getLifetime(), MAX_DEVICE_SECONDS); waited += interval) {
-            TimeUnit.SECONDS.sleep(interval);
-            TokenResponse response = requestTokens(new DeviceCodeGrant(device.getDeviceCode()));
-            ErrorObject error = response.indicatesSuccess()
-                    ? null
-                    : response.toErrorResponse().getErrorObject();
-            if (DeviceAuthorizationGrantError.SLOW_DOWN.equals(error)) {
-                interval += SLOW_DOWN_SECONDS;
-            } else if (!DeviceAuthorizationGrantError.AUTHORIZATION_PENDING.equals(error)) {
-                return extractTokens(response);
-            }
+    public static OpenIdClient discover(IdentityProvider provider, Supplier<Optional<String>> clientSecret)
+            throws IOException {
+        try {
+            ProviderTransport transport = new ProviderTransport(provider);
+            return new OpenIdClient(provider, clientSecret, transport, fetchMetadata(provider.issuer(), transport));
+        } catch (IllegalArgumentException | ControlPlaneException e) {
+            throw new IOException("cannot use identity provider " + provider.issuer() + ": " + e.getMessage(), e);
         }
-        throw new SignInRejectedException("timed out waiting for the sign-in code to be confirmed");
     }
 
-    private DeviceAuthorizationSuccessResponse authorizeDevice(List<String> scopes) throws IOException {
-        HTTPRequest request = new DeviceAuthorizationRequest.Builder(clientId)
-                .scope(scope(scopes))
-                .endpointURI(requireSecure(provider.getDeviceAuthorizationEndpointURI(), "device sign-in"))
-                .build()
-                .toHTTPRequest();
+    private static OIDCProviderMetadata fetchMetadata(String issuer, ProviderTransport transport) throws IOException {
+        String document =
+                transport.get(URI.create(issuer.replaceFirst("/$", "") + "/.well-known/openid-configuration"));
         try {
-            DeviceAuthorizationResponse response = DeviceAuthorizationResponse.parse(send(request));
-            if (!response.indicatesSuccess()) {
-                throw rejected(response.toErrorResponse().getErrorObject());
+            OIDCProviderMetadata metadata = OIDCProviderMetadata.parse(document);
+            if (!metadata.getIssuer().getValue().equals(issuer)) {
+                throw transport.failure("its discovery document names the issuer '" + metadata.getIssuer()
+                        + "'; signIn.issuer must match exactly");
             }
-            return response.toSuccessResponse();
+            return metadata;
         } catch (GeneralException e) {
-            throw providerError(provider.getIssuer(), "invalid device authorization response");
+            throw transport.failure("invalid discovery document: " + e.getMessage());
         }
+    }
+
+    /** Returns the provider's browser sign-in URL (authorization code flow with PKCE, RFC 7636). */
+    public URI authorizationUri(SignInAttempt attempt) throws IOException {
+        var request = new AuthenticationRequest.Builder(
+                        ResponseType.CODE, Scope.parse(provider.scopes()), clientId, attempt.redirectUri())
+                .endpointURI(requireSecure(metadata.getAuthorizationEndpointURI(), "authorization_endpoint"))
+                .state(new State(attempt.state()))
+                .nonce(new Nonce(attempt.nonce()))
+                .codeChallenge(attempt.verifier(), CodeChallengeMethod.S256);
+        if (provider.scopes().contains("offline_access")) {
+            // Providers may ignore that scope otherwise (Core section 11).
+            request.customParameter("prompt", "consent");
+        }
+        if (provider.authorizationParameters() != null) {
+            provider.authorizationParameters().forEach(request::customParameter);
+        }
+        return request.build().toURI();
+    }
+
+    /** Exchanges the authorization response for tokens, if it came from this provider (RFC 9207 section 2.4). */
+    public Tokens redeem(SignInAttempt attempt, SignInRequest response) throws IOException {
+        if (response.iss() == null
+                ? metadata.supportsAuthorizationResponseIssuerParam()
+                : !response.iss().equals(provider.issuer())) {
+            throw new SignInRejectedException(
+                    "the 'iss' parameter of the sign-in response is missing or is not " + provider.issuer());
+        }
+        if (response.error() != null || response.code().isBlank()) {
+            throw new SignInRejectedException("identity provider rejected the sign-in: "
+                    + Objects.requireNonNullElse(response.error(), "no code"));
+        }
+        return requestTokens(new AuthorizationCodeGrant(
+                        new AuthorizationCode(response.code()), attempt.redirectUri(), attempt.verifier())
+                .toParameters());
+    }
+
+    /** Exchanges a refresh token for new tokens. Only the returned refresh token may be used afterwards. */
+    public Tokens refresh(String refreshToken) throws IOException {
+        Tokens tokens = requestTokens(new RefreshTokenGrant(new RefreshToken(refreshToken)).toParameters());
+        return tokens.refreshToken() == null
+                ? new Tokens(tokens.accessToken(), tokens.idToken(), refreshToken)
+                : tokens;
+    }
+
+    /**
+     * Starts the device authorization flow (RFC 8628).
+     *
+     * @param verifier a PKCE verifier, which Keycloak can require in this flow too
+     */
+    public DeviceSignIn authorizeDevice(String verifier) throws IOException {
+        CodeChallenge challenge = CodeChallenge.compute(CodeChallengeMethod.S256, new CodeVerifier(verifier));
+        JsonNode response = post(
+                requireSecure(metadata.getDeviceAuthorizationEndpointURI(), "device_authorization_endpoint"),
+                Map.of(
+                        "client_id", List.of(provider.client()),
+                        "scope", List.of(String.join(" ", provider.scopes())),
+                        "code_challenge", List.of(challenge.getValue()),
+                        "code_challenge_method", List.of(CodeChallengeMethod.S256.getValue())));
+        // The last name is Google's.
+        String page = Stream.of("verification_uri_complete", "verification_uri", "verification_url")
+                .flatMap(name -> field(response, name).stream())
+                .filter(IdentityProvider::isSecureUrl)
+                .findFirst()
+                .orElseThrow(() -> transport.failure("its response has no HTTPS 'verification_uri'"));
+        return new DeviceSignIn(
+                require(response, "device_code"),
+                ProviderTransport.printable(require(response, "user_code")),
+                page,
+                seconds(response.path("interval"), DEFAULT_POLL_SECONDS),
+                seconds(response.path("expires_in"), MAX_DEVICE_SECONDS));
+    }
+
+    private static long seconds(JsonNode value, long defaultValue) {
+        long seconds = value.asLong(0);
+        return seconds > 0 ? Math.min(seconds, MAX_DEVICE_SECONDS) : defaultValue;
+    }
+
+    /** Polls once for the result of {@link #authorizeDevice}. The code of a rejection says whether to poll again. */
+    public Tokens pollDevice(String deviceCode, String verifier) throws IOException {
+        Map<String, List<String>> form = new HashMap<>(new DeviceCodeGrant(new DeviceCode(deviceCode)).toParameters());
+        form.put("code_verifier", List.of(verifier));
+        return requestTokens(form);
     }
 
     /** Fetches the provider's current signing keys. */
     public IdTokenVerifier fetchKeys() throws IOException {
-        URI uri = requireSecure(provider.getJWKSetURI(), "keys");
+        URI uri = requireSecure(metadata.getJWKSetURI(), "jwks_uri");
+        String problem = uri + " has no signing keys; configure the provider to sign ID tokens with RS256 or ES256";
         try {
-            return new IdTokenVerifier(
-                    provider.getIssuer(),
-                    clientId,
-                    JWKSet.load(uri.toURL(), TIMEOUT_MILLIS, TIMEOUT_MILLIS, MAX_JWKS_BYTES));
-        } catch (IOException | ParseException e) {
-            throw providerError(provider.getIssuer(), "failed to fetch its signing keys");
+            JWKSet keys = JWKSet.parse(transport.get(uri));
+            if (keys.isEmpty()) {
+                throw transport.failure(problem);
+            }
+            return new IdTokenVerifier(metadata.getIssuer(), clientId, keys);
+        } catch (ParseException e) {
+            throw transport.failure(problem + " (" + e.getMessage() + ")");
         }
     }
 
-    private TokenResponse requestTokens(AuthorizationGrant grant) throws IOException {
-        HTTPRequest request = new TokenRequest.Builder(
-                        requireSecure(provider.getTokenEndpointURI(), "tokens"), clientId, grant)
-                .build()
-                .toHTTPRequest();
+    /** Returns the UserInfo response, which is JSON or a JWT (Core section 5.3). Empty if there is no such endpoint. */
+    public Optional<String> fetchUserInfo(String accessToken) throws IOException {
+        if (metadata.getUserInfoEndpointURI() == null) {
+            return Optional.empty();
+        }
+        HTTPRequest request = new HTTPRequest(
+                HTTPRequest.Method.GET, requireSecure(metadata.getUserInfoEndpointURI(), "userinfo_endpoint"));
+        request.setAuthorization("Bearer " + accessToken);
+        request.setAccept("application/json, application/jwt");
+        ProviderTransport.Response response = transport.send(request);
+        if (response.status() != 200) {
+            throw new SignInRejectedException("cannot read the '" + provider.groupsClaim()
+                    + "' claim: it is not in an ID token, and the UserInfo endpoint returned " + response);
+        }
+        return Optional.of(response.body().strip());
+    }
+
+    /**
+     * Tests what can be tested without a user: the endpoints, the signing keys and the client's credentials.
+     *
+     * @return warnings about settings that the provider does not advertise
+     */
+    public List<String> check(URI redirectUri) throws IOException {
+        var unused = fetchKeys();
+        requireSecure(metadata.getAuthorizationEndpointURI(), "authorization_endpoint");
         try {
-            return OIDCTokenResponseParser.parse(send(request));
-        } catch (GeneralException e) {
-            throw providerError(provider.getIssuer(), "invalid token response");
+            requestTokens(new AuthorizationCodeGrant(new AuthorizationCode(), redirectUri, new CodeVerifier())
+                    .toParameters());
+        } catch (SignInRejectedException expected) {
+            // The provider objects to the random code, and not to the client.
         }
+        List<String> warnings = new ArrayList<>();
+        if (metadata.getDeviceAuthorizationEndpointURI() == null) {
+            warnings.add("the CLI cannot sign in; enable the device authorization flow at the provider");
+        }
+        Scope supported = metadata.getScopes();
+        provider.scopes().stream()
+                .filter(scope -> supported != null && !supported.contains(scope))
+                .forEach(scope ->
+                        warnings.add("the provider does not advertise the scope '" + scope + "'; check signIn.scopes"));
+        return warnings;
     }
 
-    private HTTPResponse send(HTTPRequest request) throws IOException {
-        request.setConnectTimeout(TIMEOUT_MILLIS);
-        request.setReadTimeout(TIMEOUT_MILLIS);
-        request.setFollowRedirects(false);
-        HTTPResponse response;
-        try {
-            response = request.send();
-        } catch (IOException e) {
-            throw providerError(provider.getIssuer(), e.getMessage());
-        }
-        if (response.getStatusCode() >= 500 || response.getStatusCode() == 429) {
-            throw providerError(provider.getIssuer(), "HTTP status " + response.getStatusCode());
-        }
-        return response;
+    private Tokens requestTokens(Map<String, List<String>> form) throws IOException {
+        JsonNode response = post(requireSecure(metadata.getTokenEndpointURI(), "token_endpoint"), form);
+        return new Tokens(
+                require(response, "access_token"),
+                field(response, "id_token").orElse(null),
+                field(response, "refresh_token").orElse(null));
     }
 
-    private static Tokens extractTokens(TokenResponse response) throws SignInRejectedException {
-        if (!(response instanceof OIDCTokenResponse success)) {
-            throw rejected(response.toErrorResponse().getErrorObject());
+    /** Sends a form as the authenticated client, and returns the successful response. */
+    private JsonNode post(URI endpoint, Map<String, List<String>> form) throws IOException {
+        Optional<String> secret = clientSecret.get();
+        HTTPRequest request = formRequest(endpoint, form, secret);
+        ProviderTransport.Response response = transport.send(request);
+        JsonNode json = response.json();
+        String code = field(json, "error").orElse("");
+        if (code.isEmpty() && response.status() == 200 && json.isObject()) {
+            return json;
         }
-        OIDCTokens tokens = success.getOIDCTokens();
-        if (tokens.getIDTokenString() == null) {
-            throw new SignInRejectedException("identity provider returned no ID token");
+        String description = json.path("error_description").asString("");
+        String error =
+                code.isEmpty() ? response.toString() : code + (description.isEmpty() ? "" : " (" + description + ")");
+        // Some providers quote the value that they reject.
+        List<String> secrets = new ArrayList<>(secret.stream().toList());
+        SECRET_PARAMETERS.forEach(name -> secrets.addAll(form.getOrDefault(name, List.of())));
+        for (String value : secrets) {
+            error = error.replace(value, "[redacted]")
+                    .replace(URLEncoder.encode(value, StandardCharsets.UTF_8), "[redacted]");
         }
-        RefreshToken refreshToken = tokens.getRefreshToken();
-        return new Tokens(tokens.getIDTokenString(), refreshToken == null ? null : refreshToken.getValue());
+        if (code.equals("invalid_client") || (response.status() == 401 && !code.equals("invalid_grant"))) {
+            throw transport.failure("it rejected the client '" + clientId + "': " + error
+                    + "; check signIn.client, clientSecretFile and clientAuthMethod");
+        }
+        if (code.isEmpty() || code.equals("server_error") || code.equals("temporarily_unavailable")) {
+            throw transport.failure("unexpected response from " + endpoint + ": " + error);
+        }
+        throw new SignInRejectedException("identity provider rejected the request: " + error, code);
     }
 
-    private URI requireSecure(@Nullable URI endpoint, String purpose) throws IOException {
+    private HTTPRequest formRequest(URI endpoint, Map<String, List<String>> form, Optional<String> secret) {
+        HTTPRequest request = new HTTPRequest(HTTPRequest.Method.POST, endpoint);
+        Map<String, List<String>> parameters = new HashMap<>(form);
+        if (secret.isPresent() && provider.clientAuthMethod() == ClientAuthMethod.CLIENT_SECRET_BASIC) {
+            new ClientSecretBasic(clientId, new Secret(secret.get())).applyTo(request);
+        } else {
+            parameters.put("client_id", List.of(provider.client()));
+            secret.ifPresent(value -> parameters.put("client_secret", List.of(value)));
+        }
+        request.setHeader("Content-Type", "application/x-www-form-urlencoded");
+        request.setBody(URLUtils.serializeParameters(parameters));
+        return request;
+    }
+
+    /** Returns a field that has printable text. */
+    private static Optional<String> field(JsonNode response, String name) {
+        return response.path(name)
+                .stringValueOpt()
+                .filter(value -> !value.isBlank() && value.chars().noneMatch(Character::isISOControl));
+    }
+
+    private String require(JsonNode response, String name) throws IOException {
+        return field(response, name).orElseThrow(() -> transport.failure("its response has no '" + name + "'"));
+    }
+
+    private URI requireSecure(@Nullable URI endpoint, String name) throws IOException {
         if (endpoint == null || !IdentityProvider.isSecureUrl(endpoint.toString())) {
-            throw providerError(provider.getIssuer(), "no HTTPS endpoint for " + purpose);
+            throw transport.failure("its discovery document has no HTTPS '" + name + "'");
         }
         return endpoint;
-    }
-
-    private static Scope scope(List<String> scopes) {
-        return new Scope(scopes.toArray(String[]::new));
-    }
-
-    private static SignInRejectedException rejected(ErrorObject error) {
-        return new SignInRejectedException("identity provider rejected the request: "
-                + (error.getDescription() == null ? error.getCode() : error.getDescription()));
-    }
-
-    private static IOException providerError(Object issuer, @Nullable String reason) {
-        return new IOException("cannot use identity provider " + issuer + ": " + reason);
     }
 }

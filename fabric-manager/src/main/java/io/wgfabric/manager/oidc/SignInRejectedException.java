@@ -2,12 +2,24 @@ package io.wgfabric.manager.oidc;
 
 import java.io.IOException;
 
-/** Thrown when the identity provider rejects a sign-in or its ID token fails verification. Not retryable. */
+/** Thrown when the identity provider rejects a sign-in or its ID token fails verification. */
 public final class SignInRejectedException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    /** Creates an exception. The message must be a single line that contains no tokens. */
+    private final String code;
+
+    /** Creates an exception. The message must contain no tokens, and is reduced to one short line. */
     public SignInRejectedException(String message) {
-        super(message);
+        this(message, "");
+    }
+
+    SignInRejectedException(String message, String code) {
+        super(ProviderTransport.printable(message));
+        this.code = code;
+    }
+
+    /** Returns the provider's error code (RFC 6749 section 5.2), or an empty string if the manager rejected. */
+    public String code() {
+        return code;
     }
 }

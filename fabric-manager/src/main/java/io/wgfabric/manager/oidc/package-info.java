@@ -1,4 +1,4 @@
-/** The OpenID Connect client used by managers and the CLI (OpenID Connect Core 1.0). */
+/** The OpenID Connect client of the managers (OpenID Connect Core 1.0). */
 @NullMarked
 package io.wgfabric.manager.oidc;
 

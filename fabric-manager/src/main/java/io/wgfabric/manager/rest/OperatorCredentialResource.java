@@ -2,8 +2,6 @@ package io.wgfabric.manager.rest;
 
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.CreateOperator;
 import io.wgfabric.api.Command.RevokeOperator;
 import io.wgfabric.api.CommandOutcome;
@@ -15,13 +13,10 @@ import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.wire.ApiRequests.CreateOperatorRequest;
-import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
-import io.wgfabric.core.wire.ApiResponses.IdentityProviderResponse;
 import io.wgfabric.core.wire.CreateOperatorResponse;
 import io.wgfabric.core.wire.OperatorInfo;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
@@ -30,9 +25,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/** REST endpoints for operator credentials and the identity provider settings. */
+/** REST endpoints for operator credentials. */
 final class OperatorCredentialResource {
 
     private final RestApiDependencies context;
@@ -60,29 +54,6 @@ final class OperatorCredentialResource {
         CompletionStage<CommandOutcome> outcome = resolveId(exchange.pathParam("operator"))
                 .thenCompose(id -> context.fabric().submit(exchange.actor(), requestId, new RevokeOperator(id)));
         support.respondNoContent(exchange, outcome.thenApply(CommandOutcome::orThrow));
-    }
-
-    void showProvider(RestExchange exchange) {
-        support.respondToRead(
-                exchange,
-                read -> toResponse(read.view().cluster().map(Cluster::provider).orElse(null)));
-    }
-
-    void setProvider(RestExchange exchange) {
-        submit(exchange, validated(exchange.parseBody(IdentityProviderSettings.class)::provider));
-    }
-
-    void removeProvider(RestExchange exchange) {
-        submit(exchange, null);
-    }
-
-    private void submit(RestExchange exchange, @Nullable IdentityProvider provider) {
-        support.respondToCommand(
-                exchange, new Command.SetIdentityProvider(provider), 200, view -> toResponse(provider));
-    }
-
-    private static IdentityProviderResponse toResponse(@Nullable IdentityProvider provider) {
-        return new IdentityProviderResponse(provider == null ? null : IdentityProviderSettings.of(provider));
     }
 
     /** Resolves an operator ID or name. An ID is not checked, so that a retried command gets the original response. */

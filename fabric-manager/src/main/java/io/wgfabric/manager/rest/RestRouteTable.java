@@ -45,12 +45,14 @@ import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.PresharedKeyResponse;
 import io.wgfabric.core.wire.ProbeMessages;
 import io.wgfabric.core.wire.RelayKeyResponse;
+import io.wgfabric.core.wire.SignInMessages;
 import io.wgfabric.core.wire.SigningKeyInfo;
 import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.manager.metrics.MetricsHistory;
 import io.wgfabric.manager.rest.audit.AuditSearch;
 import io.wgfabric.manager.rest.auth.AuthFilter;
+import io.wgfabric.manager.rest.auth.IdentityProviderResource;
 import io.wgfabric.manager.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
@@ -60,6 +62,7 @@ import io.wgfabric.manager.rest.routing.ApiTag;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.OpenApiDocument;
 import io.wgfabric.manager.rest.routing.RestExchange;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.EnumSet;
@@ -95,6 +98,7 @@ final class RestRouteTable {
     private final DnsResource dns;
     private final AgentlessDeviceResource devices;
     private final CertificateResource certificates;
+    private final IdentityProviderResource provider;
     private final WebUiSessionResource sessions;
     private final ManagerMetrics metrics;
 
@@ -124,6 +128,8 @@ final class RestRouteTable {
         dns = new DnsResource(support);
         devices = new AgentlessDeviceResource(context, support);
         certificates = new CertificateResource(context);
+        provider = new IdentityProviderResource(
+                support, auth, oidc, () -> URI.create("https://" + context.apiAddress() + WebUiAssets.PATH));
         sessions = new WebUiSessionResource(context, support, auth, sessionStore, oidc);
     }
 
@@ -475,20 +481,25 @@ final class RestRouteTable {
                         .named(ApiTag.OPERATORS, "revokeOperator")
                         .describedAs("Revokes an operator credential by ID or name.")
                         .parameter(path("operator", String.class, "ID or name of the operator.")),
-                route(GET, "/v1/identity-provider", operators::showProvider, VIEWER, MANAGER)
+                route(GET, "/v1/identity-provider", provider::show, VIEWER, MANAGER)
                         .named(ApiTag.OPERATORS, "getIdentityProvider")
                         .describedAs("Returns the identity provider settings and the mapping from groups to roles.")
                         .returns(ApiResponses.IdentityProviderResponse.class),
-                route(PUT, "/v1/identity-provider", operators::setProvider, ADMIN)
+                route(PUT, "/v1/identity-provider", provider::set, ADMIN)
                         .named(ApiTag.OPERATORS, "setIdentityProvider")
                         .describedAs("Sets the identity provider. Role changes apply"
                                 + " immediately, including to open sessions.")
+                        .query("dryRun", boolean.class, "Only report whether the request would change anything.")
                         .accepts(ApiRequests.IdentityProviderSettings.class)
                         .returns(ApiResponses.IdentityProviderResponse.class),
-                route(DELETE, "/v1/identity-provider", operators::removeProvider, ADMIN)
+                route(DELETE, "/v1/identity-provider", provider::remove, ADMIN)
                         .named(ApiTag.OPERATORS, "removeIdentityProvider")
                         .describedAs("Removes the identity provider, revoking access for all its users.")
                         .returns(ApiResponses.IdentityProviderResponse.class),
+                route(GET, "/v1/identity-provider/health", provider::check, VIEWER, MANAGER)
+                        .named(ApiTag.OPERATORS, "checkIdentityProvider")
+                        .describedAs("Tests the identity provider from this manager.")
+                        .returns(SignInMessages.IdentityProviderHealth.class),
                 route(GET, "/v1/ca", signing::caBundle, VIEWER, MANAGER)
                         .named(ApiTag.KEYS, "getCaBundle")
                         .describedAs("Returns the cluster's CA certificates.")
@@ -544,6 +555,19 @@ final class RestRouteTable {
                                 "Signs in to the web UI with the code from a sign-in link or the identity provider.")
                         .accepts(ApiRequests.SignInRequest.class)
                         .returns(201, ApiResponses.SessionInfo.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(401, 424),
+                route(POST, "/v1/sign-in/device", provider::startDeviceSignIn, ANYONE)
+                        .named(ApiTag.SESSIONS, "startDeviceSignIn")
+                        .describedAs("Starts a sign-in that the user confirms in a browser.")
+                        .returns(SignInMessages.DeviceSignIn.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(401, 424),
+                route(POST, "/v1/sign-in/token", provider::issueToken, ANYONE)
+                        .named(ApiTag.SESSIONS, "issueUserToken")
+                        .describedAs("Exchanges a device code or refresh token for a user credential.")
+                        .accepts(SignInMessages.UserTokenRequest.class)
+                        .returns(SignInMessages.UserTokenResponse.class)
                         .withoutIdempotencyKey()
                         .failsWith(401, 424),
                 route(POST, "/v1/sign-in/links", sessions::createLink, VIEWER)

@@ -2,6 +2,7 @@ package io.wgfabric.manager.rest;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.manager.IdentityProviderStore;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.manager.http.RequestHandler;
@@ -52,10 +53,11 @@ public final class RestService implements RequestHandler, AutoCloseable {
 
     /**
      * The URL paths that are exempt from the per-IP rate limit. Otherwise one client could block them for others at the
-     * same IP address. A failed health check restarts the manager, and a join is counted only after its token is
-     * checked.
+     * same IP address. A failed health check restarts the manager, and a join or refresh is counted only after its
+     * token is checked.
      */
-    private static final Set<String> RATE_LIMIT_EXEMPT_PATHS = Set.of("/healthz", "/readyz", "/v1/join");
+    private static final Set<String> RATE_LIMIT_EXEMPT_PATHS =
+            Set.of("/healthz", "/readyz", "/v1/join", "/v1/sign-in/token");
 
     /** The HTTP date format (RFC 9110 section 5.6.7). */
     private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.ofPattern(
@@ -87,7 +89,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
         ClusterTrustManager trust = new ClusterTrustManager(
                 context.keyring()::trustBundle, context.keyring().cluster(), identity -> true, context.clock());
         WebUiSessionStore sessions = new WebUiSessionStore(context.clock());
-        oidc = new OidcAuthenticator(context.fabric(), context.clock());
+        oidc = new OidcAuthenticator(new IdentityProviderStore(context.fabric(), context.keyring()), context.clock());
         auth = new AuthFilter(
                 context.fabric(), trust, context.refusals(), anonymousLimiter, sessions, oidc, context.clock());
         broadcaster = new NetmapUpdateSender(context, stallTimeout, maxStreams);

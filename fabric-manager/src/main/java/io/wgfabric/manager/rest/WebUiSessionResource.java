@@ -137,7 +137,8 @@ final class WebUiSessionResource {
     /** Responds with the available sign-in methods. Open to anyone, so that loading the UI is not audited. */
     void signInOptions(RestExchange exchange) {
         exchange.noStore();
-        IdentityProviderInfo provider = oidc.provider().map(this::signInOptions).orElse(null);
+        IdentityProviderInfo provider =
+                oidc.store().provider().map(this::signInOptions).orElse(null);
         if (provider == null || !"browser".equals(exchange.queryParam("begin"))) {
             exchange.sendJson(200, new SignInOptions(currentSession(exchange), provider, null));
             return;
@@ -201,12 +202,10 @@ final class WebUiSessionResource {
             RestExchange exchange, SignInRequest body) {
         String secret = exchange.cookie(ATTEMPT_COOKIE);
         SignInAttempt attempt = secret == null ? null : attempt(exchange, secret);
-        if (attempt == null
-                || !attempt.state().equals(body.state())
-                || body.code().isBlank()) {
+        if (attempt == null || !attempt.state().equals(body.state())) {
             throw unauthenticated("sign-in has expired or was not started in this browser; sign in again");
         }
-        return oidc.redeem(attempt, body.code(), exchange.caller().remoteAddress());
+        return oidc.redeem(attempt, body, exchange.caller().remoteAddress());
     }
 
     private static ProblemDetailsException unauthenticated(String detail) {

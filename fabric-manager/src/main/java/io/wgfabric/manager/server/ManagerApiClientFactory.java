@@ -9,6 +9,7 @@ import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.manager.oidc.TerminalSignInClient;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.OperatorCredentialFile;
 import io.wgfabric.manager.storage.ServerSettings;
@@ -45,13 +46,13 @@ public final class ManagerApiClientFactory {
     }
 
     public static ClientWithTrust forOperatorWithTrust(Path file) throws IOException {
-        OperatorCredentialFile operator = OperatorCredentialFile.read(file).refreshIfDue(file);
+        OperatorCredentialFile operator = signInClient().readCurrent(file);
         ClusterTrustManager trust = managerTrust(trustBundleOf(operator), operator.cluster());
         return forOperator(
                 operator,
                 List.of(),
                 ProxySettings.fromEnvironment(),
-                trust.withNewCaListener(newCa -> saveCa(operator, newCa, file)));
+                trust.withNewCaListener(newCa -> saveCa(newCa, file)));
     }
 
     /** Updates the manager addresses in an operator's credential file. The original managers may disappear. */
@@ -59,7 +60,7 @@ public final class ManagerApiClientFactory {
         try {
             OperatorCredentialFile operator = OperatorCredentialFile.read(file);
             if (!managers.isEmpty() && !Set.copyOf(managers).equals(Set.copyOf(operator.managers()))) {
-                operator.withManagers(managers).write(file);
+                OperatorCredentialFile.update(file, current -> current.withManagers(managers));
             }
         } catch (IOException e) {
             LOGGER.log(Level.DEBUG, "Failed to update the manager addresses in {0}: {1}", file, e.getMessage());
@@ -71,9 +72,9 @@ public final class ManagerApiClientFactory {
         return () -> trustBundle;
     }
 
-    private static void saveCa(OperatorCredentialFile operator, X509Certificate newCa, Path file) {
+    private static void saveCa(X509Certificate newCa, Path file) {
         try {
-            operator.withCa(Certificates.encode(newCa)).write(file);
+            OperatorCredentialFile.update(file, current -> current.withCa(Certificates.encode(newCa)));
         } catch (IOException e) {
             String message = "Cannot add the new CA to {0}: {1}; replace the file using ''fabric operator create''";
             LOGGER.log(Level.WARNING, message, file, e.getMessage());
@@ -176,8 +177,12 @@ public final class ManagerApiClientFactory {
                 trust);
     }
 
-    /** Returns an unauthenticated API client that trusts the cluster named in an operator's credential file. */
-    public static ControlPlaneClient anonymous(OperatorCredentialFile file) {
+    /** Returns a client that signs users in to the cluster that their credential file names. */
+    public static TerminalSignInClient signInClient() {
+        return new TerminalSignInClient(ManagerApiClientFactory::anonymous);
+    }
+
+    private static ControlPlaneClient anonymous(OperatorCredentialFile file) {
         return new ControlPlaneClient(
                 TlsContexts.context(managerTrust(trustBundleOf(file), file.cluster())), file.managers(), null);
     }

@@ -1,16 +1,20 @@
 package io.wgfabric.manager.storage;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.storage.SecretFileCipher;
-import io.wgfabric.manager.oidc.OpenIdClient;
-import io.wgfabric.manager.oidc.SignInRejectedException;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +26,7 @@ import tools.jackson.core.JacksonException;
  *
  * @param managers the API addresses, as {@code HOST:PORT}
  * @param authority the DER-encoded cluster CA certificate, either self-signed or cross-signed by the previous CA
- * @param signIn the OIDC session of a user, whose credential is an ID token; null for an operator
+ * @param signIn the OIDC session of a user, whose credential is short-lived; null for an operator
  */
 public record OperatorCredentialFile(
         ClusterId cluster,
@@ -36,22 +40,20 @@ public record OperatorCredentialFile(
      * @param refreshToken null if the provider issues none
      * @param renewAt when to refresh the credential, according to the local clock
      */
-    public record OidcSession(
-            String issuer, String client, @Nullable String refreshToken, long recheckSeconds, Instant renewAt) {
-        /** The maximum time for which an ID token is used. Providers issue them for at least a minute. */
-        private static final long MAX_TOKEN_USE_SECONDS = 30;
-
-        /** Returns a session for an ID token that was just issued. */
-        public static OidcSession of(String issuer, String client, @Nullable String refreshToken, long recheckSeconds) {
-            Instant renewAt = Instant.now().plusSeconds(Math.min(MAX_TOKEN_USE_SECONDS, recheckSeconds / 2));
-            return new OidcSession(issuer, client, refreshToken, recheckSeconds, renewAt);
-        }
-
+    @JsonIgnoreProperties({"issuer", "client", "recheckSeconds"}) // written by earlier versions
+    public record OidcSession(@Nullable String refreshToken, Instant renewAt) {
         @Override
         public String toString() {
-            return "OidcSession[" + issuer + "]";
+            return "OidcSession";
         }
     }
+
+    /** A change to a credential file. */
+    public interface Update {
+        OperatorCredentialFile apply(OperatorCredentialFile current) throws IOException;
+    }
+
+    private static final Duration LOCK_TIMEOUT = Duration.ofMinutes(1);
 
     /** Creates a credential file that has no OIDC session. The credential is valid until revoked. */
     public OperatorCredentialFile(ClusterId cluster, List<String> managers, Bytes authority, String credential) {
@@ -59,25 +61,36 @@ public record OperatorCredentialFile(
     }
 
     /**
-     * Refreshes the user's OIDC ID token if it is due for renewal. Saves a refreshed token to {@code file}, and returns
-     * the current credentials.
+     * Reads, changes and writes a file, and returns the result. A user's file is locked meanwhile, because a provider
+     * may end the session if two processes use the same refresh token, or one writes back a spent one.
      */
-    public OperatorCredentialFile refreshIfDue(Path file) throws IOException {
-        if (signIn == null || signIn.refreshToken() == null || Instant.now().isBefore(signIn.renewAt())) {
-            return this;
+    public static OperatorCredentialFile update(Path file, Update update) throws IOException {
+        return read(file).signIn() == null ? rewrite(file, update) : rewriteLocked(file, update);
+    }
+
+    /** Synchronized because a file lock belongs to the whole process. */
+    private static synchronized OperatorCredentialFile rewriteLocked(Path file, Update update) throws IOException {
+        Path lockFile = Path.of(file.toRealPath() + ".lock");
+        try (FileChannel lock = FileChannel.open(
+                lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+            long start = System.nanoTime();
+            while (lock.tryLock() == null) {
+                if (System.nanoTime() - start > LOCK_TIMEOUT.toNanos()) {
+                    throw new IOException("another process has locked " + lockFile + "; stop it and retry");
+                }
+                ControlPlaneClient.sleepBeforeRetry();
+            }
+            return rewrite(file, update);
         }
-        OpenIdClient.Tokens tokens;
-        try {
-            tokens = OpenIdClient.discover(signIn.issuer(), signIn.client()).refresh(signIn.refreshToken());
-        } catch (SignInRejectedException e) {
-            throw new IOException(e.getMessage() + "; sign in again with 'fabric operator login'", e);
+    }
+
+    private static OperatorCredentialFile rewrite(Path file, Update update) throws IOException {
+        OperatorCredentialFile current = read(file);
+        OperatorCredentialFile updated = update.apply(current);
+        if (!updated.equals(current)) {
+            updated.write(file);
         }
-        OidcSession session =
-                OidcSession.of(signIn.issuer(), signIn.client(), tokens.refreshToken(), signIn.recheckSeconds());
-        OperatorCredentialFile refreshed =
-                new OperatorCredentialFile(cluster, managers, authority, tokens.idToken(), session);
-        refreshed.write(file);
-        return refreshed;
+        return updated;
     }
 
     public static OperatorCredentialFile read(Path file) throws IOException {
@@ -112,6 +125,10 @@ public record OperatorCredentialFile(
 
     public OperatorCredentialFile withCa(Bytes newCa) {
         return new OperatorCredentialFile(cluster, managers, newCa, credential, signIn);
+    }
+
+    public OperatorCredentialFile withSession(String newCredential, OidcSession session) {
+        return new OperatorCredentialFile(cluster, managers, authority, newCredential, session);
     }
 
     public OperatorCredentialFile withManagers(List<String> addresses) {

@@ -47,8 +47,12 @@ export async function mutate(method, path, body) {
 export const signIn = async (credential) =>
   (await send("POST", "/v1/session", { Authorization: `Bearer ${credential}` })).json();
 
-/** Exchanges a sign-in link code, or the identity provider's code and state, for a session. */
-export const redeem = async (code, state) => (await send("POST", "/v1/sign-in", {}, { code, state })).json();
+/** Exchanges the parameters of a sign-in link, or of the identity provider's redirect, for a session. */
+export async function redeem(params) {
+  const { code = "", state, iss, error, error_description: description } = Object.fromEntries(params);
+  const body = { code, state, iss, error: error && description ? `${error} (${description})` : error };
+  return (await send("POST", "/v1/sign-in", {}, body)).json();
+}
 
 export const getBlob = async (path) => (await send("GET", path, {})).blob();
 

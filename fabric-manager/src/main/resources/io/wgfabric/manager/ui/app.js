@@ -157,7 +157,7 @@ async function refresh(force) {
     connectionStatus.replaceChildren(cluster.stale ? "No quorum: data may be stale" : `Live · revision ${cluster.revision}`);
   } catch (error) {
     if (error.status === 401) {
-      onSignedOut(`You have been signed out: ${error.message.split(";")[0]}.`);
+      onSignedOut(`You have been signed out: ${error.message.replace("; sign in again", "")}.`);
     } else {
       disconnectedAt ??= new Date().toISOString();
       connectionStatus.replaceChildren(el("strong", { class: "offline" }, "Connection lost ", relativeTime(disconnectedAt), `: ${error.message}`));
@@ -199,11 +199,11 @@ async function init() {
   try {
     const signInOptions = await get("/v1/sign-in");
     provider = signInOptions.provider;
-    const newSession = params.has("code") ? await redeem(params.get("code"), params.get("state") ?? undefined) : signInOptions.session;
+    const newSession = params.has("code") || params.has("error") ? await redeem(params) : signInOptions.session;
     if (newSession) {
       onSignedIn(newSession);
     } else {
-      onSignedOut(params.has("error") ? "Sign-in with the identity provider failed." : "");
+      onSignedOut("");
     }
   } catch (error) {
     onSignedOut(error.message);

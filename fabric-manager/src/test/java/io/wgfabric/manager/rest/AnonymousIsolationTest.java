@@ -2,22 +2,27 @@ package io.wgfabric.manager.rest;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.manager.http.RestResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests that anonymous requests hold nothing that users need. One side is blocked for good while the other is served. */
+/** Tests that anonymous requests hold nothing that users need. One side is blocked while the other is served. */
 class AnonymousIsolationTest extends SingleSignOnTestBase {
+    private final List<CompletableFuture<RestResponse>> stalled = new ArrayList<>();
+
     private String forgedToken() throws Exception {
         return FakeIdentityProvider.sign(provider.claims("2", "mallory"), FakeIdentityProvider.newKey());
     }
 
     private void stallSignIns(int sources) {
         for (int i = 0; i < 80 * sources; i++) {
-            var unused = redeem("198.51.100." + i % sources, FakeIdentityProvider.STALLED_CODE);
+            stalled.add(redeem("198.51.100." + i % sources, FakeIdentityProvider.STALLED_CODE));
         }
         await().until(() -> provider.stalledRequests.get() > 0);
     }
@@ -29,6 +34,7 @@ class AnonymousIsolationTest extends SingleSignOnTestBase {
         assertEquals(200, status(session));
         manager.clock.advance(TOKEN_LIFETIME);
         assertEquals(200, status(session));
+        assertFalse(stalled.get(0).isDone(), "the user was served only after the stalled request timed out");
     }
 
     @Test
@@ -52,7 +58,7 @@ class AnonymousIsolationTest extends SingleSignOnTestBase {
         provider.stallKeys = true;
         Map<String, String> forged = bearer(forgedToken());
         for (int i = 0; i < ANONYMOUS_BURST; i++) {
-            var unused = getSession(forged);
+            stalled.add(getSession(forged));
         }
         await().until(() -> provider.stalledRequests.get() > 0);
 

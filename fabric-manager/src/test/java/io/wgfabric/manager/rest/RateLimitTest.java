@@ -10,14 +10,13 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
-import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
-import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.manager.IdentityProviderStore;
 import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.wire.JoinRequest;
@@ -30,7 +29,6 @@ import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import java.security.KeyPair;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests the rate limits for anonymous requests and for writes by nodes and operators. */
@@ -111,14 +109,15 @@ class RateLimitTest {
         CertificateAuthority ca = CertificateAuthority.create(cluster, KeyPairs.generateP256(), Instant.now());
         TrustBundle trustedCas = TrustBundle.of(ca.certificate());
         InstantSource clock = InstantSource.system();
-        try (EmbeddedFabric embedded = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")))) {
+        try (TestManager server = TestManager.start()) {
             AuthFilter auth = new AuthFilter(
-                    embedded.fabric(),
+                    server.context.fabric(),
                     new ClusterTrustManager(() -> trustedCas, cluster, identity -> true, clock),
                     new RejectedRequestAuditor(),
                     new RateLimiter(() -> 0, 1, 1),
                     new WebUiSessionStore(clock),
-                    new OidcAuthenticator(embedded.fabric(), clock),
+                    new OidcAuthenticator(
+                            new IdentityProviderStore(server.context.fabric(), server.context.keyring()), clock),
                     clock);
             for (int i = 0; i < AuthFilter.OPERATOR_WRITE_BURST; i++) {
                 auth.rateLimitWrite(caller(1, AccessLevel.OPERATOR));

@@ -1,9 +1,12 @@
 package io.wgfabric.manager.rest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.nimbusds.jwt.JWTClaimsSet;
 import io.wgfabric.api.Command;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.oidc.OpenIdClient.SignInAttempt;
@@ -13,10 +16,13 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Runs a manager with an identity provider, and calls its handler directly so that a test can set the source address. */
 @Timeout(60)
@@ -27,7 +33,7 @@ abstract class SingleSignOnTestBase {
     /** The lifetime of the ID token with which {@link #signIn} opens a session. */
     static final Duration TOKEN_LIFETIME = Duration.ofMinutes(2);
 
-    private static final SignInAttempt ATTEMPT = new SignInAttempt("secret", URI.create("https://m1/ui/"));
+    static final SignInAttempt ATTEMPT = new SignInAttempt("secret", URI.create("https://m1/ui/"));
 
     final TestManager manager = TestManager.start(ANONYMOUS_BURST);
     FakeIdentityProvider provider;
@@ -66,9 +72,13 @@ abstract class SingleSignOnTestBase {
     }
 
     CompletableFuture<RestResponse> redeem(String source, String code) {
+        return redeem(source, Map.of("code", code, "state", ATTEMPT.state()));
+    }
+
+    CompletableFuture<RestResponse> redeem(String source, Map<String, String> parameters) {
         Map<String, String> headers =
                 Map.of("Host", "m1", "Cookie", WebUiSessionStore.COOKIE + "-attempt=" + ATTEMPT.secret());
-        return send(source, "POST", "/v1/sign-in", headers, Map.of("code", code, "state", ATTEMPT.state()));
+        return send(source, "POST", "/v1/sign-in", headers, parameters);
     }
 
     /** Signs in as a browser does, and returns the session's request headers. */
@@ -81,5 +91,46 @@ abstract class SingleSignOnTestBase {
         assertEquals(201, response.status(), new String(response.body(), StandardCharsets.UTF_8));
         return Map.of(
                 "Cookie", response.headers().getOrDefault("Set-Cookie", "").replaceFirst(";.*", ""));
+    }
+
+    static JsonNode json(RestResponse response) {
+        return Json.mapper().readTree(response.body());
+    }
+
+    static void assertResponse(int status, String text, RestResponse response) {
+        String body = json(response).toString();
+        assertEquals(status, response.status(), body);
+        assertTrue(body.contains(text), body);
+    }
+
+    /** Sets the provider through the API, with the given settings in place of the defaults. */
+    TestResponse configure(Map<String, Object> overrides) throws Exception {
+        ObjectNode settings = Json.mapper().valueToTree(IdentityProviderSettings.of(provider.settings()));
+        overrides.forEach(settings::putPOJO);
+        return manager.operatorClient()
+                .send("PUT", "/v1/identity-provider", Json.mapper().writeValueAsString(settings));
+    }
+
+    FakeIdentityProvider.Request lastRequest(String path) {
+        return Objects.requireNonNull(provider.requests.get(path), path);
+    }
+
+    RestResponse requestToken(String field, JsonNode source) throws Exception {
+        return send(OFFICE, "POST", "/v1/sign-in/token", Map.of(), Map.of("grant", source.path(field)))
+                .get();
+    }
+
+    RestResponse startDeviceSignIn() throws Exception {
+        return send(OFFICE, "POST", "/v1/sign-in/device", Map.of(), "").get();
+    }
+
+    /** Signs in as the CLI does, with an ID token that has the given claims. */
+    RestResponse signInTerminal(JWTClaimsSet.Builder claims) throws Exception {
+        provider.nextIdToken = provider.sign(claims);
+        return requestToken("deviceCode", json(startDeviceSignIn()));
+    }
+
+    JWTClaimsSet.Builder alice() {
+        return provider.claims("1", "alice");
     }
 }

@@ -89,6 +89,7 @@ final class SampleRequests {
                         "{device-token}", template.contains("{device-token}") ? newToken(NodeRole.DEVICE, manager) : "")
                 .replace("{gateway-key}", route.contains("/devices") ? gatewayKey(manager) : "")
                 .replace("{link}", template.contains("{link}") ? manager.newSignInCode() : "")
+                .replace("{device-code}", template.contains("{device-code}") ? manager.newDeviceCode() : "")
                 .replace("{key2}", TestManager.newKey().toString())
                 .replace("{port}", String.valueOf(1 + RANDOM.nextInt(60_000)))
                 .replace("{csr}", template.contains("{csr}") ? certificateRequest(callerKey) : "")
@@ -184,6 +185,9 @@ final class SampleRequests {
         if (path.contains("{key}")) {
             advanceKeyRotation(route.endsWith("/retire"), manager);
             return path.replace("{key}", SigningKeyType.TOKEN.text());
+        }
+        if (path.equals("/v1/sign-in/device")) {
+            manager.newDeviceCode();
         }
         if (path.endsWith("/explain")) {
             return path + "?from=10.9.9.9&to=internet&port=icmp";

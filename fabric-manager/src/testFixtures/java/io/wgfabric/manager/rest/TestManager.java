@@ -83,6 +83,7 @@ final class TestManager implements AutoCloseable {
     final OperatorCredential operator = OperatorCredential.generate();
     private final ServerSettings settings = TestCluster.settings("m1");
     private final AutoCloseable server;
+    private @Nullable FakeIdentityProvider provider;
 
     record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
 
@@ -228,6 +229,24 @@ final class TestManager implements AutoCloseable {
         }
     }
 
+    /** Configures an identity provider, starts a CLI sign-in that stays pending, and returns its device code. */
+    String newDeviceCode() {
+        try {
+            if (provider == null) {
+                provider = new FakeIdentityProvider(clock);
+                provider.reply("/token", 400, Map.of("error", "authorization_pending"));
+            }
+            submit(new Command.SetIdentityProvider(provider.settings()));
+            return operatorClient()
+                    .send("POST", "/v1/sign-in/device")
+                    .json()
+                    .path("deviceCode")
+                    .asString();
+        } catch (IOException | InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
     TestRestClient managerClient() {
         return new TestRestClient(port(), managerTls, null);
     }
@@ -326,6 +345,9 @@ final class TestManager implements AutoCloseable {
 
     @Override
     public void close() {
+        if (provider != null) {
+            provider.close();
+        }
         try {
             server.close();
         } catch (Exception e) {

@@ -30,7 +30,7 @@ final class DocumentedCommandsTest {
     /** The commands that a transcript cannot run. */
     private static final List<String> RUN_BY_OTHER_TESTS = List.of(
             "fabric lab --keep", // KeptLabTest
-            "fabric operator login --manager HOST --pin PIN"); // KeycloakSignInTest
+            "fabric operator login --manager HOST --pin PIN"); // AbstractProviderSignInTest
 
     private static List<CommandLine> withSubcommands(CommandLine command) {
         List<CommandLine> commands = new ArrayList<>(List.of(command));

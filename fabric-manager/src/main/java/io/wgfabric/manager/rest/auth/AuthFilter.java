@@ -62,12 +62,6 @@ public final class AuthFilter {
 
     private static final String BEARER_PREFIX = "Bearer ";
 
-    /**
-     * The Authorization header prefix of an OpenID Connect ID token. Such a token starts with a Base64-encoded JSON
-     * object (RFC 7515 section 7.1).
-     */
-    private static final String ID_TOKEN_PREFIX = BEARER_PREFIX + "ey";
-
     /** Maximum size of the verified certificate cache. A miss costs one signature check. */
     private static final int MAX_CACHED_CERTIFICATES = 10_000;
 
@@ -172,7 +166,9 @@ public final class AuthFilter {
             @Nullable String authorization,
             @Nullable String session,
             String remoteAddress) {
-        if (authorization != null && authorization.startsWith(ID_TOKEN_PREFIX)) {
+        if (authorization != null
+                && authorization.startsWith(BEARER_PREFIX)
+                && OidcAuthenticator.isUserToken(authorization.substring(BEARER_PREFIX.length()))) {
             return oidc.authenticate(
                     authorization.substring(BEARER_PREFIX.length()),
                     remoteAddress,

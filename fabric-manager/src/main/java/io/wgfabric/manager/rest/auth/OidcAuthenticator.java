@@ -2,15 +2,17 @@ package io.wgfabric.manager.rest.auth;
 
 import static io.wgfabric.manager.rest.routing.ProblemDetailsException.rateLimited;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Fabric;
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.IdentityProvider;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.manager.IdentityProviderStore;
 import io.wgfabric.core.ratelimit.PerIpQuota;
 import io.wgfabric.core.wire.ApiProblemType;
+import io.wgfabric.core.wire.ApiRequests.SignInRequest;
+import io.wgfabric.core.wire.SignInMessages.DeviceSignIn;
+import io.wgfabric.core.wire.SignInMessages.IdentityProviderHealth;
+import io.wgfabric.core.wire.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.oidc.IdTokenVerifier;
-import io.wgfabric.manager.oidc.IdTokenVerifier.Claims;
 import io.wgfabric.manager.oidc.OpenIdClient;
 import io.wgfabric.manager.oidc.SignInRejectedException;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore.SessionOwner;
@@ -19,10 +21,11 @@ import io.wgfabric.manager.rest.routing.ProblemDetails;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import java.io.IOException;
 import java.net.URI;
-import java.time.Instant;
+import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
@@ -33,7 +36,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates users with the cluster's OpenID Connect provider. An ID token is trusted for at most
+ * Authenticates users with the cluster's OpenID Connect provider. Its claims are trusted for at most
  * {@link IdentityProvider#recheck}, and groups are mapped to roles on every request.
  *
  * <p>No method blocks. Valid tokens and sessions are checked on the calling thread. Sign-in attempts, which anyone can
@@ -50,113 +53,161 @@ public final class OidcAuthenticator implements AutoCloseable {
         return thread;
     };
 
-    private final Fabric fabric;
+    private final IdentityProviderStore store;
     private final InstantSource clock;
-    private final AtomicReference<@Nullable ProviderKeyCache> cache = new AtomicReference<>();
+    private final TerminalSignInBroker terminals;
+    private final AtomicReference<@Nullable RelyingParty> current = new AtomicReference<>();
+
+    /** Limits anonymous callers, by source address. */
     private final PerIpQuota signInQuota = new PerIpQuota(MAX_SIGN_INS, MAX_SIGN_INS_PER_SOURCE);
 
-    /** Bounded by {@link #signInQuota}. */
+    /** Limits known callers, by ID. */
+    private final PerIpQuota userQuota = new PerIpQuota(MAX_SIGN_INS, MAX_SIGN_INS_PER_SOURCE);
+
+    /** Bounded by the quotas. */
     private final ExecutorService signInExecutor = Executors.newCachedThreadPool(THREADS);
 
     /** Queues at most one task per session. */
     private final ExecutorService refreshExecutor = Executors.newFixedThreadPool(REFRESH_THREADS, THREADS);
 
-    public OidcAuthenticator(Fabric fabric, InstantSource clock) {
-        this.fabric = fabric;
+    public OidcAuthenticator(IdentityProviderStore store, InstantSource clock) {
+        this.store = store;
         this.clock = clock;
+        terminals = new TerminalSignInBroker(store::sessionCipher, clock);
     }
 
-    public Optional<IdentityProvider> provider() {
-        return fabric.view().cluster().map(Cluster::provider);
+    public IdentityProviderStore store() {
+        return store;
     }
 
-    private <T> CompletableFuture<T> withProvider(Step<ProviderKeyCache, CompletableFuture<T>> action) {
-        IdentityProvider provider = provider().orElse(null);
+    private <T> CompletableFuture<T> withProvider(Step<RelyingParty, CompletableFuture<T>> action) {
+        IdentityProvider provider = store.provider().orElse(null);
         if (provider == null) {
-            return CompletableFuture.failedFuture(
-                    new SignInRejectedException("no identity provider is configured for this cluster"));
+            return CompletableFuture.failedFuture(new SignInRejectedException(
+                    "this cluster has no identity provider; request an operator credential file from an admin"));
         }
-        ProviderKeyCache keys = cache.updateAndGet(old ->
-                old != null && old.provider().equals(provider) ? old : new ProviderKeyCache(provider, clock, THREADS));
-        return CompletableFuture.completedFuture(Objects.requireNonNull(keys)).thenCompose(unchecked(action));
+        RelyingParty party =
+                current.updateAndGet(old -> old != null && old.provider().equals(provider) ? old : newParty(provider));
+        return CompletableFuture.completedFuture(Objects.requireNonNull(party)).thenCompose(unchecked(action));
+    }
+
+    private RelyingParty newParty(IdentityProvider provider) {
+        return new RelyingParty(
+                provider, new ProviderKeyCache(provider, () -> store.clientSecret(provider), clock, THREADS), clock);
+    }
+
+    /** Returns whether a bearer token is a CLI user's credential, or a JWT, which starts with Base64-encoded JSON. */
+    static boolean isUserToken(String token) {
+        return token.startsWith(TerminalSignInBroker.CREDENTIAL.prefix()) || token.startsWith("ey");
     }
 
     /**
-     * Authenticates a caller that presents an ID token as its credential.
+     * Authenticates a caller that presents a CLI user's credential or an ID token.
      *
      * @param rateLimit runs, and may throw, before a token that no known key has signed waits for new keys
      */
-    CompletableFuture<ApiCallerIdentity> authenticate(String idToken, String remoteAddress, Runnable rateLimit) {
-        return orAnonymous(remoteAddress, keys -> {
-            CompletableFuture<IdTokenVerifier> verifier = keys.verifierFor(idToken);
-            if (!verifier.isDone() && !isKnown(keys, idToken)) {
+    CompletableFuture<ApiCallerIdentity> authenticate(String token, String remoteAddress, Runnable rateLimit) {
+        return orAnonymous(remoteAddress, party -> {
+            IdentityProvider provider = party.provider();
+            if (token.startsWith(TerminalSignInBroker.CREDENTIAL.prefix())) {
+                return CompletableFuture.completedFuture(
+                        terminals.open(TerminalSignInBroker.CREDENTIAL, provider, token));
+            }
+            CompletableFuture<IdTokenVerifier> verifier = party.keys().verifierFor(token);
+            if (!verifier.isDone() && !isKnown(party, token)) {
                 rateLimit.run();
             }
-            IdentityProvider provider = keys.provider();
-            return verifier.thenApply(
-                    unchecked(current -> toUser(provider, current.verify(idToken, null, provider.groupsClaim()))));
+            return verifier.thenApply(unchecked(keys -> VerifiedUser.of(keys.verify(token, null), provider)));
         });
     }
 
-    private boolean isKnown(ProviderKeyCache keys, String idToken) {
-        ProviderKeyCache.Entry entry = keys.latest().orElse(null);
+    private boolean isKnown(RelyingParty party, String idToken) {
+        ProviderKeyCache.Entry entry = party.keys().latest().orElse(null);
         try {
             return entry != null
-                    && !isExpired(
-                            keys.provider(),
-                            entry.verifier()
-                                    .verify(idToken, null, keys.provider().groupsClaim()));
+                    && !VerifiedUser.of(entry.verifier().verify(idToken, null), party.provider())
+                            .isExpired(party.provider(), clock.instant());
         } catch (SignInRejectedException e) {
             return false;
         }
     }
 
-    private static CompletableFuture<Claims> verify(ProviderKeyCache keys, String idToken, @Nullable String nonce) {
-        return keys.verifierFor(idToken)
-                .thenApply(unchecked(verifier ->
-                        verifier.verify(idToken, nonce, keys.provider().groupsClaim())));
-    }
-
-    private Actor.User toUser(IdentityProvider provider, Claims claims) throws SignInRejectedException {
-        if (isExpired(provider, claims)) {
-            throw new SignInRejectedException("ID token of " + claims.name() + " has expired");
-        }
-        Operator.AccessLevel access = provider.accessLevelFor(claims.groups())
-                .orElseThrow(() ->
-                        new SignInRejectedException(claims.name() + " is in no group that has a role in this cluster;"
-                                + " contact the identity provider's administrator"));
-        return new Actor.User(provider.issuer(), claims.subject(), claims.name(), access);
-    }
-
-    private boolean isExpired(IdentityProvider provider, Claims claims) {
-        Instant now = clock.instant();
-        return !now.isBefore(claims.expiresAt())
-                || !now.isBefore(claims.issuedAt().plus(provider.recheck()));
-    }
-
     public CompletableFuture<URI> authorizationUri(OpenIdClient.SignInAttempt attempt) {
-        return orProblem(keys -> keys.client()
-                .thenApply(unchecked(client ->
-                        client.authorizationUri(attempt, keys.provider().scopes()))));
+        return orProblem(
+                party -> party.keys().client().thenApply(unchecked(client -> client.authorizationUri(attempt))));
     }
 
     /** Completes a browser sign-in by exchanging its authorization code. Fails if the user has no role. */
     public CompletableFuture<SessionOwner> redeem(
-            OpenIdClient.SignInAttempt attempt, String code, String remoteAddress) {
-        if (!signInQuota.tryAcquire(remoteAddress, 1)) {
-            throw rateLimited("too many sign-in attempts are in progress; retry later");
+            OpenIdClient.SignInAttempt attempt, SignInRequest response, String remoteAddress) {
+        return orProblem(offload(signInQuota, remoteAddress, party -> {
+            OpenIdClient.Tokens tokens = party.client().redeem(attempt, response);
+            return new OidcSessionOwner(
+                    party.provider(), party.verifySignIn(tokens, attempt.nonce()), tokens.refreshToken());
+        }));
+    }
+
+    /** Starts a CLI sign-in. */
+    public CompletableFuture<DeviceSignIn> startDeviceSignIn(String remoteAddress) {
+        return orProblem(offload(signInQuota, remoteAddress, terminals::start));
+    }
+
+    /** Asks the provider once whether the user has confirmed a CLI sign-in. */
+    public CompletableFuture<UserTokenResponse> pollDeviceSignIn(String deviceCode, String remoteAddress) {
+        return orProblem(offload(signInQuota, remoteAddress, party -> terminals.poll(party, deviceCode)));
+    }
+
+    /** Renews a CLI user's credential. */
+    public CompletableFuture<UserTokenResponse> refresh(String refreshToken) {
+        return orProblem(party -> {
+            var grant = terminals.open(TerminalSignInBroker.REFRESH_TOKEN, party.provider(), refreshToken);
+            // The quota would mistake a subject with colons for an IPv6 address.
+            String user = Bytes.sha256(grant.user().subject().getBytes(StandardCharsets.UTF_8))
+                    .hex();
+            return offload(userQuota, user, same -> terminals.refresh(same, grant))
+                    .apply(party);
+        });
+    }
+
+    /** Tests the provider from this manager, bypassing the cache. */
+    public CompletableFuture<IdentityProviderHealth> check(URI redirectUri, String callerId) {
+        if (store.provider().isEmpty()) {
+            return CompletableFuture.completedFuture(new IdentityProviderHealth(null, null, List.of()));
         }
-        CompletableFuture<SessionOwner> owner = orProblem(keys -> keys.client()
-                .thenApplyAsync(unchecked(client -> client.redeem(attempt, code)), signInExecutor)
-                .thenCompose(tokens -> verify(keys, tokens.idToken(), attempt.nonce())
-                        .thenApply(unchecked(
-                                claims -> new OidcSessionOwner(keys.provider(), claims, tokens.refreshToken())))));
-        return owner.whenComplete((ignored, failure) -> signInQuota.release(remoteAddress, 1));
+        return orProblem(offload(userQuota, callerId, party -> {
+            IdentityProvider provider = party.provider();
+            try {
+                List<String> warnings =
+                        new ArrayList<>(OpenIdClient.discover(provider, () -> store.clientSecret(provider))
+                                .check(redirectUri));
+                if (party.lacksRefreshTokens()) {
+                    warnings.add(RelyingParty.NO_REFRESH_TOKEN);
+                }
+                return new IdentityProviderHealth(provider.issuer(), null, warnings);
+            } catch (IOException e) {
+                return new IdentityProviderHealth(provider.issuer(), e.getMessage(), List.of());
+            }
+        }));
+    }
+
+    /** Moves a blocking step to a thread of its own, which counts against the caller's quota. */
+    private <T> Step<RelyingParty, CompletableFuture<T>> offload(
+            PerIpQuota quota, String caller, Step<RelyingParty, T> step) {
+        return party -> {
+            if (!quota.tryAcquire(caller, 1)) {
+                throw rateLimited("too many sign-in attempts are in progress; retry later");
+            }
+            return CompletableFuture.completedFuture(party)
+                    .thenApplyAsync(unchecked(step), signInExecutor)
+                    .whenComplete((result, failure) -> quota.release(caller, 1));
+        };
     }
 
     private CompletableFuture<ApiCallerIdentity> orAnonymous(
-            String remoteAddress, Step<ProviderKeyCache, CompletableFuture<Actor.User>> action) {
-        return withProvider(action).handle((user, failure) -> {
+            String remoteAddress, Step<RelyingParty, CompletableFuture<VerifiedUser>> verify) {
+        CompletableFuture<Actor.User> authorized = withProvider(party ->
+                verify.apply(party).thenApply(unchecked(user -> user.authorize(party.provider(), clock.instant()))));
+        return authorized.handle((user, failure) -> {
             if (failure == null) {
                 return new ApiCallerIdentity.OidcUser(user, remoteAddress);
             }
@@ -167,7 +218,7 @@ public final class OidcAuthenticator implements AutoCloseable {
         });
     }
 
-    private <T> CompletableFuture<T> orProblem(Step<ProviderKeyCache, CompletableFuture<T>> action) {
+    private <T> CompletableFuture<T> orProblem(Step<RelyingParty, CompletableFuture<T>> action) {
         return withProvider(action).exceptionally(failure -> {
             throw toProblem(failure);
         });
@@ -182,7 +233,7 @@ public final class OidcAuthenticator implements AutoCloseable {
                 ? new ProblemDetailsException(
                         424,
                         ApiProblemType.PROVIDER_FAILED,
-                        cause.getMessage() + "; use an operator credential file instead")
+                        cause.getMessage() + "; operator credential files still work")
                 : new CompletionException(cause);
     }
 
@@ -203,17 +254,19 @@ public final class OidcAuthenticator implements AutoCloseable {
     /** An OIDC user with a web UI session. The refresh token is held only in this manager's memory. */
     private final class OidcSessionOwner implements SessionOwner {
         private final String id;
-        private final IdentityProvider originalProvider;
+        private final String binding;
+        private final VerifiedUser original;
         private volatile @Nullable String refreshToken;
 
-        /** The latest claims, or the refresh that is in progress. Guarded by {@code this}. */
-        private CompletableFuture<Claims> claims;
+        /** The latest verification, or the refresh that is in progress. Guarded by {@code this}. */
+        private CompletableFuture<VerifiedUser> latest;
 
-        OidcSessionOwner(IdentityProvider provider, Claims claims, @Nullable String refreshToken)
+        OidcSessionOwner(IdentityProvider provider, VerifiedUser user, @Nullable String refreshToken)
                 throws SignInRejectedException {
-            id = toUser(provider, claims).id();
-            originalProvider = provider;
-            this.claims = CompletableFuture.completedFuture(claims);
+            id = user.authorize(provider, clock.instant()).id();
+            binding = VerifiedUser.binding(provider);
+            original = user;
+            latest = CompletableFuture.completedFuture(user);
             this.refreshToken = refreshToken;
         }
 
@@ -224,39 +277,32 @@ public final class OidcAuthenticator implements AutoCloseable {
 
         @Override
         public CompletableFuture<ApiCallerIdentity> toCaller(String remoteAddress) {
-            return orAnonymous(remoteAddress, keys -> {
-                IdentityProvider provider = keys.provider();
-                if (!provider.issuer().equals(originalProvider.issuer())
-                        || !provider.client().equals(originalProvider.client())
-                        || !provider.groupsClaim().equals(originalProvider.groupsClaim())) {
-                    throw new SignInRejectedException("the cluster's identity provider has changed; sign in again");
-                }
-                return currentClaims(keys).thenApply(unchecked(current -> requireSameUser(toUser(provider, current))));
-            });
-        }
-
-        /** Rejects a refreshed token for another user (OpenID Connect Core 1.0 section 12.2). */
-        private Actor.User requireSameUser(Actor.User user) throws SignInRejectedException {
-            if (!user.id().equals(id)) {
-                throw new SignInRejectedException("the identity provider returned another user; sign in again");
-            }
-            return user;
+            return orAnonymous(remoteAddress, this::currentUser);
         }
 
         /** Concurrent requests share one refresh, because the provider may accept each refresh token only once. */
-        private synchronized CompletableFuture<Claims> currentClaims(ProviderKeyCache keys) {
-            boolean due =
-                    claims.isDone() && (claims.isCompletedExceptionally() || isExpired(keys.provider(), claims.join()));
-            String token = refreshToken;
-            if (due && token != null) {
-                claims = keys.client()
-                        .thenApplyAsync(unchecked(client -> client.refresh(token)), refreshExecutor)
-                        .thenCompose(tokens -> {
-                            refreshToken = tokens.refreshToken();
-                            return verify(keys, tokens.idToken(), null);
-                        });
+        private synchronized CompletableFuture<VerifiedUser> currentUser(RelyingParty party)
+                throws SignInRejectedException {
+            if (!VerifiedUser.binding(party.provider()).equals(binding)) {
+                throw new SignInRejectedException("the cluster's identity provider has changed; sign in again");
             }
-            return claims;
+            if (latest.isDone()
+                    && (latest.isCompletedExceptionally()
+                            || latest.join().isExpired(party.provider(), clock.instant()))) {
+                latest = CompletableFuture.completedFuture(party)
+                        .thenApplyAsync(unchecked(this::refreshUser), refreshExecutor);
+            }
+            return latest;
+        }
+
+        private VerifiedUser refreshUser(RelyingParty party) throws IOException {
+            String token = refreshToken;
+            if (token == null) {
+                throw new SignInRejectedException("session has expired because " + RelyingParty.NO_REFRESH_TOKEN);
+            }
+            OpenIdClient.Tokens tokens = party.client().refresh(token);
+            refreshToken = tokens.refreshToken();
+            return party.verifyRefresh(tokens, original);
         }
     }
 

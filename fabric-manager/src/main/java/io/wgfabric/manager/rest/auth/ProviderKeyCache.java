@@ -14,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * IDs can neither flood the provider nor keep out a new key. Thread-safe.
  */
 final class ProviderKeyCache {
-    /** How long a key that the provider has withdrawn may still be trusted. */
+    /** How long a key or endpoint that the provider has withdrawn may still be used. */
     private static final Duration MAX_AGE = Duration.ofMinutes(5);
 
     private static final Duration MIN_FETCH_INTERVAL = Duration.ofSeconds(1);
@@ -30,6 +31,7 @@ final class ProviderKeyCache {
     record Entry(OpenIdClient client, IdTokenVerifier verifier, Instant fetchedAt) {}
 
     private final IdentityProvider provider;
+    private final Supplier<Optional<String>> clientSecret;
     private final InstantSource clock;
     private final ThreadFactory threads;
     private volatile @Nullable Entry latest;
@@ -38,14 +40,15 @@ final class ProviderKeyCache {
     /** The current or last fetch. Guarded by {@code this}. */
     private @Nullable CompletableFuture<Entry> fetch;
 
-    ProviderKeyCache(IdentityProvider provider, InstantSource clock, ThreadFactory threads) {
+    ProviderKeyCache(
+            IdentityProvider provider,
+            Supplier<Optional<String>> clientSecret,
+            InstantSource clock,
+            ThreadFactory threads) {
+        this.clientSecret = clientSecret;
         this.provider = provider;
         this.clock = clock;
         this.threads = threads;
-    }
-
-    IdentityProvider provider() {
-        return provider;
     }
 
     /** Returns the last entry that was fetched, however old it is. */
@@ -60,16 +63,18 @@ final class ProviderKeyCache {
 
     /** Returns a verifier whose keys are recent enough for the token, or fails with an {@link IOException}. */
     CompletableFuture<IdTokenVerifier> verifierFor(String idToken) {
-        return get(entry -> Duration.between(entry.fetchedAt(), clock.instant())
-                                        .abs()
-                                        .compareTo(MAX_AGE)
-                                < 0
-                        && !entry.verifier().lacksKeyFor(idToken))
-                .thenApply(Entry::verifier);
+        return get(entry -> !entry.verifier().lacksKeyFor(idToken)).thenApply(Entry::verifier);
     }
 
     private CompletableFuture<Entry> get(Predicate<Entry> isUsable) {
-        return latest().filter(isUsable).map(CompletableFuture::completedFuture).orElseGet(this::refresh);
+        return latest().filter(this::isFresh)
+                .filter(isUsable)
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(this::refresh);
+    }
+
+    private boolean isFresh(Entry entry) {
+        return Duration.between(entry.fetchedAt(), clock.instant()).abs().compareTo(MAX_AGE) < 0;
     }
 
     private synchronized CompletableFuture<Entry> refresh() {
@@ -86,9 +91,7 @@ final class ProviderKeyCache {
     private Entry load() {
         nextFetchNanos = System.nanoTime() + MIN_FETCH_INTERVAL.toNanos();
         try {
-            Entry previous = latest;
-            OpenIdClient client =
-                    previous == null ? OpenIdClient.discover(provider.issuer(), provider.client()) : previous.client();
+            OpenIdClient client = OpenIdClient.discover(provider, clientSecret);
             Entry entry = new Entry(client, client.fetchKeys(), clock.instant());
             latest = entry;
             return entry;

@@ -109,7 +109,7 @@ public final class OpenApiGenerator {
                 .put(
                         "description",
                         "The `credential` field of the file that `fabric operator create` writes,"
-                                + " or a user's ID token. Permissions depend on the role.");
+                                + " or a user's credential or ID token. Permissions depend on the role.");
         schemes.putObject(NODE_SCHEME)
                 .put("type", "mutualTLS")
                 .put(

@@ -10,6 +10,8 @@ import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
+import com.nimbusds.oauth2.sdk.util.URLUtils;
+import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.wgfabric.api.security.IdentityProvider;
@@ -23,12 +25,15 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jgroups.protocols.raft.CLIENT;
+import org.jspecify.annotations.Nullable;
 
 /** An OpenID Connect provider on loopback whose responses a test controls. */
 final class FakeIdentityProvider implements AutoCloseable {
@@ -45,56 +50,89 @@ final class FakeIdentityProvider implements AutoCloseable {
 
     volatile boolean stallKeys;
 
-    /** The response to every other authorization code and refresh token. */
+    /** The ID token for every other grant, or empty for none. */
     volatile String nextIdToken = "";
 
+    /** The discovery document. */
+    final Map<String, Object> metadata = new ConcurrentHashMap<>();
+
+    /** The latest request to each path. */
+    final Map<String, Request> requests = new ConcurrentHashMap<>();
+
+    /** The number of token responses. Only the refresh token of the last one is valid. */
+    final AtomicInteger issued = new AtomicInteger();
+
+    private final Map<String, Reply> replies = new ConcurrentHashMap<>();
     private final HttpServer server;
     private final InstantSource clock;
+
+    record Request(Headers headers, Map<String, List<String>> form) {}
+
+    private record Reply(int status, Object body) {}
 
     FakeIdentityProvider(InstantSource clock) throws IOException {
         this.clock = clock;
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 100);
-        server.createContext(
-                "/.well-known/openid-configuration",
-                exchange -> respond(
-                        exchange,
-                        false,
-                        Map.of(
-                                "issuer",
-                                issuer(),
-                                "authorization_endpoint",
-                                issuer() + "/auth",
-                                "token_endpoint",
-                                issuer() + "/token",
-                                "jwks_uri",
-                                issuer() + "/keys",
-                                "subject_types_supported",
-                                List.of("public"))));
-        server.createContext("/keys", exchange -> {
-            keyRequests.incrementAndGet();
-            respond(exchange, stallKeys, new JWKSet(key).toJSONObject());
-        });
-        server.createContext("/token", exchange -> {
-            String form = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
-            respond(
-                    exchange,
-                    form.contains(STALLED_CODE),
-                    Map.of("access_token", "a", "token_type", "Bearer", "refresh_token", "r", "id_token", nextIdToken));
-        });
+        metadata.put("issuer", issuer());
+        metadata.put("jwks_uri", issuer() + "/keys");
+        metadata.put("subject_types_supported", List.of("public"));
+        for (String name : List.of("authorization", "token", "userinfo", "device_authorization")) {
+            metadata.put(name + "_endpoint", issuer() + "/" + name);
+        }
+        reply("/.well-known/openid-configuration", 200, metadata);
+        reply(
+                "/device_authorization",
+                200,
+                Map.of("device_code", "device-code", "user_code", "ABCD", "verification_uri", issuer(), "interval", 1));
+        server.createContext("/", this::handle);
         server.start();
     }
 
-    private void respond(HttpExchange exchange, boolean stall, Object json) throws IOException {
-        exchange.getResponseHeaders().set("Content-Type", "application/json");
-        exchange.sendResponseHeaders(200, 0);
-        if (stall) {
+    /** Replaces the response for a path. The body is sent as JSON unless it is a string. */
+    void reply(String path, int status, Object body) {
+        replies.put(path, new Reply(status, body));
+    }
+
+    private void handle(HttpExchange exchange) throws IOException {
+        String path = exchange.getRequestURI().getPath();
+        String form = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+        Request request = new Request(exchange.getRequestHeaders(), URLUtils.parseParameters(form));
+        requests.put(path, request);
+        if (path.equals("/keys")) {
+            keyRequests.incrementAndGet();
+        }
+        if (form.contains(STALLED_CODE) || (stallKeys && path.equals("/keys"))) {
+            exchange.sendResponseHeaders(200, 0);
             stalledRequests.incrementAndGet();
             trickle(exchange.getResponseBody());
             return;
         }
+        Reply reply = Objects.requireNonNullElseGet(replies.get(path), () -> defaultReply(path, request));
+        String body = reply.body() instanceof String text ? text : Json.mapper().writeValueAsString(reply.body());
         try (exchange) {
-            exchange.getResponseBody().write(Json.mapper().writeValueAsBytes(json));
+            exchange.sendResponseHeaders(reply.status(), 0);
+            exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
         }
+    }
+
+    private Reply defaultReply(String path, Request request) {
+        return switch (path) {
+            case "/keys" -> new Reply(200, new JWKSet(key).toJSONObject());
+            case "/token" -> issueTokens(request.form().get("refresh_token"));
+            default -> new Reply(404, "");
+        };
+    }
+
+    private Reply issueTokens(@Nullable List<String> refreshToken) {
+        if (refreshToken != null && !refreshToken.contains("refresh-" + issued.get())) {
+            return new Reply(400, Map.of("error", "invalid_grant"));
+        }
+        Map<String, String> tokens = new HashMap<>(Map.of("access_token", "a", "token_type", "Bearer"));
+        tokens.put("refresh_token", "refresh-" + issued.incrementAndGet());
+        if (!nextIdToken.isEmpty()) {
+            tokens.put("id_token", nextIdToken);
+        }
+        return new Reply(200, tokens);
     }
 
     /** Keeps the client's read timeout from expiring until the connection is closed. */

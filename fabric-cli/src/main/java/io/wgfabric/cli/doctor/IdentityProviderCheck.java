@@ -1,0 +1,47 @@
+package io.wgfabric.cli.doctor;
+
+import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
+import io.wgfabric.core.wire.SignInMessages.IdentityProviderHealth;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.FabricClientException;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Makes each manager test the identity provider, because their networks and trust stores can differ. */
+final class IdentityProviderCheck {
+    private static final String CHECK = "sso";
+
+    private IdentityProviderCheck() {}
+
+    /** Returns no results if the cluster has no identity provider. Peers are not allowed to run this check. */
+    static List<DiagnosticResult> run(ControlPlaneClient client, List<ManagerReport> managers) {
+        return managers.stream()
+                .filter(manager -> manager.status() != null)
+                .flatMap(manager -> check(FabricClient.using(client.forManagers(manager.address())), manager.name()))
+                .distinct()
+                .toList();
+    }
+
+    private static Stream<DiagnosticResult> check(FabricClient api, String manager) {
+        IdentityProviderHealth health;
+        try {
+            health = api.checkIdentityProvider().value();
+        } catch (FabricClientException e) {
+            // An older manager does not have this route.
+            return e.status() == 404
+                    ? Stream.empty()
+                    : Stream.of(DiagnosticResult.warning(
+                            CHECK, manager + " did not test the identity provider", String.valueOf(e.getMessage())));
+        }
+        if (health.issuer() == null) {
+            return Stream.empty();
+        }
+        if (health.error() != null) {
+            return Stream.of(DiagnosticResult.failed(CHECK, "users cannot sign in at " + manager, health.error()));
+        }
+        return Stream.concat(
+                Stream.of(DiagnosticResult.ok(CHECK, manager + " can use " + health.issuer())),
+                health.warnings().stream().map(warning -> DiagnosticResult.warning(CHECK, warning, "")));
+    }
+}

@@ -1,0 +1,62 @@
+package io.wgfabric.webui;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.microsoft.playwright.Page;
+import io.wgfabric.manager.server.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A real identity provider that serves HTTPS on {@code localhost}. It has a public and a confidential client, and rotates
+ * refresh tokens. The users alice and dave are in the group network, bob in developers, and carol in none.
+ */
+abstract class IdentityProviderProcess implements AutoCloseable {
+    static final String PUBLIC_CLIENT = "fabric";
+    static final String CONFIDENTIAL_CLIENT = "confidential";
+    static final String SECRET = "canary+/:%secret";
+    static final Duration TOKEN_LIFETIME = Duration.ofSeconds(15);
+
+    final int port = TestCluster.freePort();
+    private @Nullable Process process;
+
+    /** Starts the provider, which redirects signed-in users to the given web UI. */
+    final void start(TestPki pki, String redirectUri) throws IOException {
+        Path log = pki.directory().resolve("provider.log");
+        Process started = prepare(pki, redirectUri)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        process = started;
+        await().atMost(Duration.ofMinutes(5))
+                .until(() -> !started.isAlive() || Files.readString(log).contains("Listening on"));
+        assertTrue(started.isAlive(), Files.readString(log));
+    }
+
+    abstract ProcessBuilder prepare(TestPki pki, String redirectUri) throws IOException;
+
+    abstract String issuer();
+
+    abstract List<String> scopes();
+
+    /** Completes the provider's pages of a browser sign-in. */
+    abstract void signIn(Page page, String user);
+
+    /** Completes the provider's pages of a device sign-in. */
+    abstract void confirmDevice(Page page, String user);
+
+    abstract void disableUser(TestPki pki, String user) throws IOException, InterruptedException;
+
+    @Override
+    public final void close() {
+        if (process != null) {
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
+            process.destroyForcibly().onExit().join();
+        }
+    }
+}
