@@ -51,6 +51,7 @@ public final class DnsConfigurator {
     private final List<String> underlayHosts;
     private final HostNamePublisher names;
     private final Map<Endpoint, DnsServer> servers = new HashMap<>();
+    private final Optional<UnderlayDnsServer> underlayServer = UnderlayDnsServer.fromEnvironment(System.getenv());
     private volatile DnsServer.@Nullable DnsConfig config;
     private volatile DnsServer.@Nullable DnsConfig deviceConfig;
     private @Nullable DnsServer deviceServer;
@@ -159,6 +160,7 @@ public final class DnsConfigurator {
     }
 
     private void publishNames(Netmap netmap) {
+        underlayServer.ifPresent(server -> server.update(netmap));
         if (host == null) {
             names.clear();
         } else {
@@ -266,6 +268,7 @@ public final class DnsConfigurator {
     /** Stops the DNS servers and leaves the hosts file unchanged. */
     public void release() {
         names.close();
+        underlayServer.ifPresent(UnderlayDnsServer::close);
         servers.values().forEach(DnsServer::close);
         servers.clear();
         stopDeviceServer();

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -93,6 +94,7 @@ public final class DnsServer implements AutoCloseable {
     }
 
     private final Address bindAddress;
+    private final Predicate<Address> isLocal;
     private final Supplier<DnsConfig> config;
     private final DatagramSocket udpSocket = new DatagramSocket(null);
     private final ServerSocket tcpSocket = new ServerSocket();
@@ -104,6 +106,12 @@ public final class DnsServer implements AutoCloseable {
 
     /** Starts a DNS server on the given endpoint, over UDP and TCP. */
     DnsServer(Endpoint endpoint, Supplier<DnsConfig> config) throws IOException {
+        this(endpoint, config, endpoint.address()::equals);
+    }
+
+    /** @param isLocal selects the clients that get the same answers as this host */
+    DnsServer(Endpoint endpoint, Supplier<DnsConfig> config, Predicate<Address> isLocal) throws IOException {
+        this.isLocal = isLocal;
         bindAddress = endpoint.address();
         this.config = config;
         try {
@@ -173,10 +181,10 @@ public final class DnsServer implements AutoCloseable {
         udpSocket.receive(packet);
         Address from = Address.of(packet.getAddress());
         DnsConfig current = config.get();
-        if (from.equals(bindAddress) || allowRemoteClient(current, from)) {
+        if (isLocal.test(from) || allowRemoteClient(current, from)) {
             byte[] query = Arrays.copyOf(packet.getData(), packet.getLength());
             var unused = resolver()
-                    .handle(query, current, from.equals(bindAddress) ? null : from, false)
+                    .handle(query, current, isLocal.test(from) ? null : from, false)
                     .thenAccept(response -> send(response, packet));
         }
     }
@@ -218,8 +226,8 @@ public final class DnsServer implements AutoCloseable {
         DnsConfig current = config.get();
         boolean servesTcp =
                 isGatewayAddress(current.netmap()) || current.exitService().serves(from);
-        if ((from.equals(bindAddress) || (servesTcp && allowRemoteClient(current, from))) && connections.tryAcquire()) {
-            daemon(() -> serveConnection(socket, from.equals(bindAddress) ? null : from));
+        if ((isLocal.test(from) || (servesTcp && allowRemoteClient(current, from))) && connections.tryAcquire()) {
+            daemon(() -> serveConnection(socket, isLocal.test(from) ? null : from));
         } else {
             socket.close();
         }

@@ -3,6 +3,7 @@ package io.wgfabric.agent.dns;
 import static io.wgfabric.agent.TestFixtures.prefixes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.ClusterId;
@@ -27,9 +28,11 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
@@ -83,7 +86,7 @@ final class DnsServerTest {
     }
 
     /** Starts the hub's DNS server with a netmap of the given nodes. */
-    private void start(DnsSettings dns, int... nodes) throws IOException {
+    private Netmap start(DnsSettings dns, int... nodes) throws IOException {
         NodePublicKeys keys = new NodePublicKeys(
                 PrivateKey.generate(new SecureRandom()).publicKey(),
                 PrivateKey.generate(new SecureRandom()).publicKey());
@@ -124,6 +127,31 @@ final class DnsServerTest {
         servers.add(new DnsServer(
                 endpoint(1),
                 () -> new DnsServer.DnsConfig(netmap, List.of(), members.get(0).addresses(), HOST_NAMES)));
+        return netmap;
+    }
+
+    @Test
+    void underlayServerResolvesOnlyOverlayNamesAndOnlyForItsClients() throws IOException {
+        Netmap netmap = start(DNS, 1, 2, 3);
+        servers.forEach(DnsServer::close);
+        var environment = Map.of("FABRIC_DNS_ADDRESS", net + 1, "FABRIC_DNS_CLIENTS", "192.0.2.0/24," + net + "64/26");
+        try (var server = UnderlayDnsServer.fromEnvironment(environment).orElseThrow()) {
+            server.update(netmap);
+
+            assertEquals("NOERROR #3", resolve(70, "n3.fabric.internal A"));
+            assertEquals("NOERROR", resolve(70, "n3.fabric.internal AAAA"));
+            assertEquals("REFUSED", resolve(70, "example.net A"));
+            SimpleResolver stranger = new SimpleResolver(socket(1, DnsServer.PORT));
+            stranger.setLocalAddress(socket(200, 0));
+            stranger.setTimeout(Duration.ofMillis(500));
+            assertThrows(IOException.class, () -> stranger.send(query("n3.fabric.internal A")));
+        }
+    }
+
+    @Test
+    void underlayServerRequiresClients() {
+        var environment = Map.of("FABRIC_DNS_ADDRESS", net + 1);
+        assertThrows(IllegalArgumentException.class, () -> UnderlayDnsServer.fromEnvironment(environment));
     }
 
     @AfterEach
