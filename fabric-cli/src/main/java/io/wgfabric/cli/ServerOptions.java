@@ -57,6 +57,13 @@ final class ServerOptions {
             description = "TCP port for Raft replication between managers. Default: 7800.")
     private @Nullable Integer replicationPort;
 
+    @Option(
+            names = "--replication-host",
+            paramLabel = "HOST",
+            description = "Name or IP address at which other managers reach the replication port,"
+                    + " e.g. on a private network. Default: the host of --advertise.")
+    private @Nullable String replicationHost;
+
     @Option(names = "--wireguard-port", paramLabel = "PORT", description = "UDP port for WireGuard. Default: 51820.")
     private @Nullable Integer wireguardPort;
 
@@ -151,7 +158,8 @@ final class ServerOptions {
                 interfaceName == null ? previous.interfaceName() : interfaceName,
                 previous.tunnel() && !noTunnel,
                 previous.sealingKey(),
-                tls.applyTo(previous.tlsOrDefault()));
+                tls.applyTo(previous.tlsOrDefault()),
+                replicationHost == null ? previous.replicationHost() : replicationHost);
         return sealingKey == null ? updated : updated.withSealingKey(sealingKey);
     }
 

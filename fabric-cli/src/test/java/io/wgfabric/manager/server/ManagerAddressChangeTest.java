@@ -11,6 +11,7 @@ import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -96,6 +97,35 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
                 settings(1, subnet).apiAddress(),
                 settings(2, subnet).apiAddress(),
                 settings(3, subnet).apiAddress());
+    }
+
+    @Test
+    void replicatesThroughTheReplicationHost() throws IOException {
+        ManagerServer first = cluster.init("m1");
+        ServerSettings local = settings(2, 1);
+        // Nothing listens at the advertised host, so the manager becomes a voter only through the other one.
+        ServerSettings split = new ServerSettings(
+                local.name(),
+                settings(2, 2).advertise(),
+                local.port(),
+                local.bind(),
+                local.port(),
+                local.replicationPort(),
+                local.wireguardPort(),
+                local.sparePort(),
+                0,
+                "wgf0",
+                false,
+                null,
+                null,
+                local.bind());
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 1);
+
+        try (ManagerServer second = ManagerServer.join(dataDirectory(2), split, token, environment)) {
+            ManagerEndpoints published = Objects.requireNonNull(second.self().services());
+            assertEquals(split.apiAddress().toString(), published.api());
+            assertEquals(local.bind() + ":" + local.replicationPort(), published.replication());
+        }
     }
 
     @Test

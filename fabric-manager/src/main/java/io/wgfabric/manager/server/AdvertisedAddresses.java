@@ -36,6 +36,9 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
             } catch (IOException e) {
                 if (logBackoff == null || logBackoff.isDue(System.nanoTime())) {
                     progress.accept("waiting for advertised host " + settings.advertise()
+                            + (settings.replicationHost() == null
+                                    ? ""
+                                    : " and replication host " + settings.replicationHost())
                             + " to resolve; to change it, use 'fabric server run --advertise HOST'");
                 }
                 logBackoff = logBackoff == null ? new LogMessageThrottle(System.nanoTime()) : logBackoff;
@@ -70,12 +73,16 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
     }
 
     static AdvertisedAddresses of(ServerSettings settings, int level) throws IOException {
+        if (settings.replicationHost() != null
+                && settings.replicationAddress().resolve().isUnresolved()) {
+            throw new IOException("cannot resolve host '" + settings.replicationHost() + "'; check --replication-host");
+        }
         return new AdvertisedAddresses(
                 new NodeEndpoints(
                         HostPort.resolveAll(settings.advertise()), settings.wireguardPort(), settings.sparePort()),
                 new ManagerEndpoints(
                         settings.apiAddress().toString(),
-                        new HostPort(settings.advertise(), settings.replicationPort()).toString(),
+                        settings.replicationAddress().toString(),
                         level,
                         null));
     }

@@ -8,7 +8,6 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.manager.storage.DataDirectory;
-import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -54,7 +53,7 @@ final class RaftReplicaLauncher {
                 epoch,
                 self,
                 new InetSocketAddress(settings.bind(), settings.replicationPort()),
-                new HostPort(settings.advertise(), settings.replicationPort()).resolve(),
+                settings.replicationAddress().resolve(),
                 directory.raftDirectory(),
                 bootstrap,
                 addressBook::replicationAddresses,

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param tunnel whether this manager joins the mesh, which requires permission to create interfaces
  * @param sealingKey the path of the sealing key file, or null for {@code sealing.key} in the data directory
  * @param tls the HTTPS certificates, or null for the defaults
+ * @param replicationHost the host at which other managers reach the replication port, or null for {@code advertise}
  */
 public record ServerSettings(
         String name,
@@ -28,7 +29,8 @@ public record ServerSettings(
         String interfaceName,
         boolean tunnel,
         @Nullable String sealingKey,
-        @Nullable TlsSettings tls) {
+        @Nullable TlsSettings tls,
+        @Nullable String replicationHost) {
     public static final int DEFAULT_PORT = 7443;
     public static final int DEFAULT_REPLICATION_PORT = 7800;
     public static final int DEFAULT_WIREGUARD_PORT = 51820;
@@ -38,6 +40,7 @@ public record ServerSettings(
     public ServerSettings {
         // Omit the defaults, so that older versions can read the file.
         tls = TlsSettings.DEFAULT.equals(tls) ? null : tls;
+        replicationHost = advertise.equals(replicationHost) ? null : replicationHost;
         IntStream.of(advertisedPort, port, replicationPort, wireguardPort, sparePort)
                 .forEach(ServerSettings::checkPort);
         if (stunPort != 0) {
@@ -81,6 +84,7 @@ public record ServerSettings(
                 interfaceName,
                 tunnel,
                 null,
+                null,
                 null);
     }
 
@@ -99,11 +103,17 @@ public record ServerSettings(
                 interfaceName,
                 tunnel,
                 file.toAbsolutePath().normalize().toString(),
-                tls);
+                tls,
+                replicationHost);
     }
 
     public TlsSettings tlsOrDefault() {
         return tls == null ? TlsSettings.DEFAULT : tls;
+    }
+
+    /** Returns the address at which other managers reach this one for replication. */
+    public HostPort replicationAddress() {
+        return new HostPort(replicationHost == null ? advertise : replicationHost, replicationPort);
     }
 
     public HostPort apiAddress() {
