@@ -32,7 +32,8 @@ COPY runtime unsign ContainerHealthCheck.java /build/
 COPY manager /opt/fabric
 COPY --from=classes /build/manager.list /build/classes.list
 # Put the health check in lib/ so that it uses the CDS archive.
-RUN javac -d /build/health /build/ContainerHealthCheck.java && jar --create --file /opt/fabric/lib/health.jar -C /build/health . \
+RUN javac -proc:none -cp '/opt/fabric/lib/*' -d /build/health /build/ContainerHealthCheck.java \
+  && jar --create --file /opt/fabric/lib/health.jar -C /build/health . \
   && /build/runtime /opt/fabric
 
 FROM jdk AS agent-java
@@ -43,28 +44,26 @@ RUN /build/runtime /opt/fabric
 
 FROM system AS manager-root
 COPY --from=manager-java /opt/fabric /opt/fabric
-COPY fabric start /opt/fabric/bin/
+COPY fabric health start /opt/fabric/bin/
 RUN /build/collect /root-of-image
 
 FROM system AS agent-root
 COPY --from=agent-java /opt/fabric /opt/fabric
-COPY fabric start /opt/fabric/bin/
+COPY fabric health start /opt/fabric/bin/
 RUN /build/collect /root-of-image
 
 FROM scratch AS manager
 COPY --from=manager-root /root-of-image /
-ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node FABRIC_USER=fabric
+ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node FABRIC_USER=fabric FABRIC_HEALTH_FILE=/dev/shm/fabric-health
 VOLUME /var/lib/fabric
 EXPOSE 7443/tcp 7443/udp 7800/tcp 51820/udp 51821/udp 51822/udp
-HEALTHCHECK --interval=30s --timeout=5s --start-period=30s \
-  CMD ["/opt/fabric/java/bin/java", "@/opt/fabric/java.options", "-Xmx16m", "ContainerHealthCheck"]
+HEALTHCHECK --interval=30s --timeout=15s --start-period=30s CMD ["health", "manager"]
 ENTRYPOINT ["/usr/bin/tini", "--", "/opt/fabric/bin/start", "manager"]
 
 FROM scratch AS agent
 COPY --from=agent-root /root-of-image /
-ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node FABRIC_USER=fabric
+ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node FABRIC_USER=fabric FABRIC_HEALTH_FILE=/dev/shm/fabric-health
 VOLUME /var/lib/fabric
 EXPOSE 51820/udp 51821/udp 51822/udp
-HEALTHCHECK --interval=30s --timeout=5s --start-period=30s \
-  CMD ["/bin/sh", "-c", "test -n \"$(ip -o link show up dev \"${FABRIC_INTERFACE:-wgf0}\" 2>&1)\""]
+HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD ["health", "ready"]
 ENTRYPOINT ["/usr/bin/tini", "--", "/opt/fabric/bin/start", "agent"]

@@ -5,6 +5,7 @@ import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.dns.DnsConfigurator;
 import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.agent.firewall.PacketFilterStatus;
+import io.wgfabric.agent.heartbeat.HealthFile;
 import io.wgfabric.agent.heartbeat.ReconcileStatus;
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.paths.PathReport;
@@ -36,6 +37,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.Collectors;
@@ -114,8 +116,12 @@ final class ReconcileLoop {
     private final PathCoordinator coordinator;
     private final PathSelector paths;
     private final RoamingDetector roaming = new RoamingDetector();
+    private final Optional<HealthFile> healthFile = HealthFile.fromEnvironment();
 
     private String lastRoutingError = "";
+
+    /** Why the last pass did not leave a configured tunnel; null if it did. */
+    private @Nullable String passFailure = "the tunnel has not been configured yet";
 
     /** Whether the last full pass, which alone updates the tunnel reports, found all paths idle. */
     private boolean reportedIdle;
@@ -185,10 +191,19 @@ final class ReconcileLoop {
         return snapshot;
     }
 
+    /** Returns why this node cannot pass traffic, or null if it can. Unreachable managers are not a reason. */
+    @Nullable String trafficProblem() {
+        if (passFailure != null) {
+            return passFailure;
+        }
+        return lastRoutingError.isEmpty() ? reporter.health().failure() : lastRoutingError;
+    }
+
     /** Runs one reconcile pass and waits until the next one is due. */
     void reconcileAndWait() throws InterruptedException {
         scheduler.startPass();
         Duration delay = reconcile();
+        healthFile.ifPresent(file -> file.write(trafficProblem()));
         Member self = receiver.self();
         boolean isGateway = self != null && self.isGateway();
         scheduler.await(
@@ -201,12 +216,14 @@ final class ReconcileLoop {
         try {
             store.hostSettings().saveQuarantineReason(receiver.quarantineReason());
             if (receiver.isQuarantined()) {
+                passFailure = "the node is quarantined or pending approval";
                 deleteInterfaces();
                 scope.requestFullPass();
                 return ReconcileScheduler.RESYNC_INTERVAL;
             }
             Member self = netmap == null ? null : netmap.member(identity.node()).orElse(null);
             if (netmap == null || self == null) {
+                passFailure = "the node has not received its configuration";
                 return ReconcileScheduler.RESYNC_INTERVAL;
             }
             PeerSubset subset = scope.next(
@@ -222,20 +239,24 @@ final class ReconcileLoop {
             DesiredWireGuardState desired = desiredState(pass);
             ReconcilePlan plan = plan(pass, desired);
             if (!apply(pass, desired, plan)) {
+                passFailure = "the access policy cannot be enforced";
                 reporter.report(ReconcileStatus.withoutTunnels(netmap.stateVersion(), pass.now()), false);
                 return ReconcileScheduler.RESYNC_INTERVAL;
             }
+            passFailure = null;
             boolean progressed = report(pass, plan);
             return scheduleNext(pass, desired, plan, progressed);
         } catch (NetworkConfigException | IOException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
+            passFailure = String.valueOf(e.getMessage());
             if (e instanceof NetworkConfigException) {
-                reporter.health().onBackendFailure(String.valueOf(e.getMessage()));
+                reporter.health().onBackendFailure(passFailure);
             }
             return ReconcileScheduler.RETRY_DELAY;
         } catch (RuntimeException e) {
             // This is the only thread that reconciles the tunnels, so it must survive a failed pass.
             LOGGER.log(Level.ERROR, "Failed to reconcile the interfaces; retrying", e);
+            passFailure = "the agent failed to reconcile the interfaces; see its log";
             return ReconcileScheduler.RETRY_DELAY;
         }
     }

@@ -4,6 +4,7 @@ import static io.wgfabric.agent.TestFixtures.addresses;
 import static io.wgfabric.agent.TestFixtures.peerMember;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.firewall.DropReason;
@@ -110,17 +111,20 @@ class ReconcileLoopTest {
         assertEquals(ReconcileScheduler.RETRY_DELAY, elapsed);
         assertFalse(wireGuard.read().main().exists());
         assertEquals(Revision.ZERO, agent.convergedRevision());
+        assertEquals("injected failure", agent.loop().trafficProblem());
 
         tunnelFails = false;
         assertEquals(FIRST_PASS, runPass());
         runPass();
         assertEquals(new Revision(2), agent.convergedRevision());
+        assertNull(agent.loop().trafficProblem());
     }
 
     @Test
     void keepsTunnelDownUntilPolicyCanBeEnforced() throws InterruptedException {
         filterStatus = new PacketFilterStatus("nft is not installed", true, List.of());
         assertEquals(List.of("packet filter", "tear down", "leak guard", "routes"), runPass());
+        assertEquals("the access policy cannot be enforced", agent.loop().trafficProblem());
 
         filterStatus = PacketFilterStatus.ACTIVE;
         assertEquals(FIRST_PASS, runPass());

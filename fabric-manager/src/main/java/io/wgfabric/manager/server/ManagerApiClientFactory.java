@@ -145,12 +145,7 @@ public final class ManagerApiClientFactory {
                         operator, managers, ProxySettings.NONE, managerTrust(trustBundle, operator.cluster()));
             }
             if (node.hasJoined() && !managers.isEmpty()) {
-                IdentityStore.Identity identity = node.identity();
-                ClusterTrustManager trust = managerTrust(node::trustedCas, identity.cluster());
-                return new ClientWithTrust(
-                        new ControlPlaneClient(
-                                ManagerCredentials.of(node).sslContext(trust), ProxySettings.NONE, managers, null),
-                        trust);
+                return forManagerIdentity(node, managers);
             }
         } catch (AccessDeniedException e) {
             throw new IOException(denied, e);
@@ -162,6 +157,27 @@ public final class ManagerApiClientFactory {
         }
         throw new IOException("no credential found in " + dataDirectory
                 + "; run this command on a manager, or specify a credential file with --context or FABRIC_CONTEXT");
+    }
+
+    /**
+     * Returns an API client that reaches only the manager of a data directory, and authenticates with that manager's
+     * current certificate.
+     *
+     * @throws IOException if the directory is unreadable or holds no manager yet
+     */
+    public static ControlPlaneClient forLocalManager(Path dataDirectory) throws IOException {
+        String address = DataDirectory.settings(dataDirectory).localAddress().toString();
+        return forManagerIdentity(identityStore(dataDirectory), List.of(address))
+                .client();
+    }
+
+    private static ClientWithTrust forManagerIdentity(IdentityStore node, List<String> managers) throws IOException {
+        ClusterTrustManager trust =
+                managerTrust(node::trustedCas, node.identity().cluster());
+        return new ClientWithTrust(
+                new ControlPlaneClient(
+                        ManagerCredentials.of(node).sslContext(trust), ProxySettings.NONE, managers, null),
+                trust);
     }
 
     private static ClientWithTrust forOperator(

@@ -1,0 +1,49 @@
+package io.wgfabric.agent.heartbeat;
+
+import io.wgfabric.core.storage.AtomicFiles;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports the agent's health to container probes, which can read a file without starting a JVM. The file has one line:
+ * {@code ready}, or the reason why the node cannot pass traffic. Its modification time shows that the agent is still
+ * reconciling. Not thread-safe.
+ */
+public final class HealthFile {
+    private static final Logger LOGGER = System.getLogger(HealthFile.class.getName());
+
+    private final Path file;
+    private boolean failed;
+
+    private HealthFile(Path file) {
+        this.file = file;
+    }
+
+    /** Returns the file that {@code FABRIC_HEALTH_FILE} names. The container images set that variable. */
+    public static Optional<HealthFile> fromEnvironment() {
+        return Optional.ofNullable(System.getenv("FABRIC_HEALTH_FILE"))
+                .filter(name -> !name.isEmpty())
+                .map(name -> new HealthFile(Path.of(name)));
+    }
+
+    /**
+     * Replaces the file atomically. A write error is logged once, and leaves the file to become stale.
+     *
+     * @param problem why the node cannot pass traffic, or null if it can
+     */
+    public void write(@Nullable String problem) {
+        try {
+            AtomicFiles.writePublic(
+                    file, problem == null ? "ready\n" : "not ready: " + problem.replace('\n', ' ') + "\n");
+            failed = false;
+        } catch (IOException e) {
+            LOGGER.log(
+                    failed ? Level.DEBUG : Level.WARNING, "Cannot write {0}, so health checks will fail: {1}", file, e);
+            failed = true;
+        }
+    }
+}
