@@ -11,6 +11,7 @@ import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.admin.MeshSettingsCommand;
 import io.wgfabric.cli.admin.SealingKeyCommands;
+import io.wgfabric.cli.kubernetes.SyncSecretsCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.cli.output.Terminal;
@@ -62,7 +63,8 @@ import picocli.CommandLine.Spec;
     RecoverQuorumCommand.class,
     ServerCommand.EraseCommand.class,
     SealingKeyCommands.PassphraseCommand.class,
-    SealingKeyCommands.RotateCommand.class
+    SealingKeyCommands.RotateCommand.class,
+    SyncSecretsCommand.class
 })
 final class ServerCommand {
 

@@ -29,6 +29,8 @@ final class ReferencePagesTest {
     private static final Set<String> INTERNAL = Set.of(
             "PATH",
             "SUDO_USER",
+            "KUBERNETES_SERVICE_HOST",
+            "KUBERNETES_SERVICE_PORT",
             "FABRIC_LAUNCHER",
             "FABRIC_LAB_HOST_TMPDIR",
             "FABRIC_LAB_UI_PORT",

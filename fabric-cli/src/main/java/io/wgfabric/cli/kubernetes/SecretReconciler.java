@@ -1,0 +1,173 @@
+package io.wgfabric.cli.kubernetes;
+
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.wire.SigningKeyInfo;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.core.wire.TokenInfo;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.storage.OperatorCredentialFile;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Makes one pass over the Secrets that hold join tokens and API credentials. It keeps no state of its own, so another
+ * manager can make the next pass. Before it issues anything, it checks that the Secret is writable; otherwise, its
+ * retries would exhaust the cluster's limits.
+ */
+final class SecretReconciler {
+    static final String TOKEN = "token";
+    static final String TOKEN_ID = "id";
+    static final String CREDENTIAL = "credential";
+    static final String OPERATOR_FILE = "operator.json";
+
+    /** The key for a digest of everything that went into a token. The token is replaced when that changes. */
+    private static final String INPUTS = "inputs";
+
+    private static final Duration MANAGER_TOKEN_TTL = Duration.ofHours(1);
+    private static final Logger LOGGER = System.getLogger(SecretReconciler.class.getName());
+
+    private final FabricClient api;
+    private final Instant now;
+    private final StatusResponse status;
+
+    SecretReconciler(FabricClient api, Instant now) {
+        this.api = api;
+        this.now = now;
+        status = api.getStatus().value();
+    }
+
+    /** Returns whether the responding manager is the leader, which alone should write the Secrets. */
+    boolean isLeader() {
+        return status.stale() == null && status.manager().equals(status.leader());
+    }
+
+    /**
+     * Keeps a token that has at least half of its lifetime left. The previous one is left to expire, because kubelets
+     * take a while to deliver its replacement.
+     */
+    void reconcilePeerToken(Secret secret, CreateTokenRequest request) throws IOException {
+        Map<String, String> stored = secret.read();
+        if (validToken(stored).filter(this::isFresh).isEmpty()
+                || !inputs(request).equals(stored.get(INPUTS))) {
+            issue(secret, request);
+        }
+    }
+
+    /**
+     * Keeps a valid token only while managers are missing, because it gives access to all keys. The spent token stays in
+     * the Secret, where it stops a manager that has lost its volume from bootstrapping a second cluster.
+     */
+    void reconcileManagerToken(Secret secret, int managers) throws IOException {
+        Map<String, String> stored = secret.read();
+        int missing = managers - status.managers().size();
+        Optional<TokenInfo> token = validToken(stored);
+        if (!stored.containsKey(TOKEN) || (missing > 0 && token.isEmpty())) {
+            token = Optional.of(
+                    issue(secret, CreateTokenRequest.of(NodeRole.MGMT, MANAGER_TOKEN_TTL, Math.max(1, missing))));
+        }
+        if (missing <= 0 && token.isPresent()) {
+            api.revokeToken(token.get().id().text(), false);
+        }
+    }
+
+    /** Keeps a valid API credential, together with the current CA certificates and manager addresses. */
+    void reconcileCredential(Secret secret, AccessLevel role) throws IOException {
+        Map<String, String> stored = secret.read();
+        String caBundle = api.getCaBundle().value().pem();
+        String credential = stored.getOrDefault(CREDENTIAL, "");
+        if (!isValid(credential, role)) {
+            secret.patch(Map.of());
+            // Names are unique, and a manager may not revoke the credential of a Secret that was deleted.
+            String name = "kubernetes-" + role.text() + "-" + now.getEpochSecond();
+            String file = api.createOperator(name, role).value().file();
+            credential =
+                    Json.mapper().readValue(file, OperatorCredentialFile.class).credential();
+        }
+        var file = new OperatorCredentialFile(status.cluster(), managerAddresses(), activeCa(caBundle), credential);
+        var desired = Map.of(
+                CREDENTIAL, credential, OPERATOR_FILE, Json.mapper().writeValueAsString(file), "ca.crt", caBundle);
+        if (!stored.entrySet().containsAll(desired.entrySet())) {
+            secret.patch(desired);
+            LOGGER.log(Level.INFO, "Updated the {0} credential in {1}", role.text(), secret);
+        }
+    }
+
+    private boolean isValid(String credential, AccessLevel role) {
+        return OperatorCredential.parse(credential)
+                .filter(parsed -> api.listOperators().value().stream()
+                        .anyMatch(operator -> operator.id().equals(parsed.id())
+                                && operator.access().equals(role.text())))
+                .isPresent();
+    }
+
+    private static Bytes activeCa(String caBundle) throws IOException {
+        try {
+            var in = new ByteArrayInputStream(caBundle.getBytes(StandardCharsets.US_ASCII));
+            return Certificates.encode(
+                    (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in));
+        } catch (CertificateException e) {
+            throw new IOException("the manager returned a malformed CA certificate", e);
+        }
+    }
+
+    private Optional<TokenInfo> validToken(Map<String, String> stored) {
+        try {
+            return Optional.ofNullable(stored.get(TOKEN_ID))
+                    .map(id -> api.getToken(id).value().row())
+                    .filter(token -> token.state().equals("valid"));
+        } catch (FabricClientException e) {
+            // A restored cluster does not know the tokens that were issued after the backup.
+            if (e.status() == 404) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    private boolean isFresh(TokenInfo token) {
+        return Duration.between(token.created(), now).compareTo(Duration.between(now, token.expires())) < 0;
+    }
+
+    private TokenInfo issue(Secret secret, CreateTokenRequest request) throws IOException {
+        secret.patch(Map.of());
+        String inputs = inputs(request);
+        TokenInfo.CreateTokenResponse created = api.createToken(request).value();
+        TokenInfo token = created.row();
+        secret.patch(Map.of(TOKEN, created.token(), TOKEN_ID, token.id().text(), INPUTS, inputs));
+        LOGGER.log(Level.INFO, "Stored token {0} in {1}; it expires at {2}", token.id(), secret, token.expires());
+        return token;
+    }
+
+    /** A token lists the managers and the pools, pins the CA, and is signed with a key that can be retired. */
+    private String inputs(CreateTokenRequest request) {
+        List<Integer> keys =
+                api.listSigningKeys().value().stream().map(SigningKeyInfo::used).toList();
+        return Bytes.sha256(Json.mapper().writeValueAsBytes(List.of(request, managerAddresses(), status.pools(), keys)))
+                .hex();
+    }
+
+    private List<String> managerAddresses() {
+        return status.managers().stream()
+                .map(StatusResponse.ManagerInfo::api)
+                .sorted()
+                .toList();
+    }
+}

@@ -1,0 +1,145 @@
+package io.wgfabric.cli.kubernetes;
+
+import static io.wgfabric.cli.kubernetes.SecretReconciler.CREDENTIAL;
+import static io.wgfabric.cli.kubernetes.SecretReconciler.OPERATOR_FILE;
+import static io.wgfabric.cli.kubernetes.SecretReconciler.TOKEN;
+import static io.wgfabric.cli.kubernetes.SecretReconciler.TOKEN_ID;
+import static java.util.Objects.requireNonNull;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.wire.TokenInfo;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.server.ClusterTestBase;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.server.ManagerServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Reconciles an in-memory Secret with real managers. {@code .ci/kubernetes} covers the Kubernetes API. */
+class SecretReconcilerTest extends ClusterTestBase {
+    private static final CreateTokenRequest PEERS = CreateTokenRequest.of(NodeRole.PEER, Duration.ofHours(24), 0);
+
+    private final Map<String, String> stored = new HashMap<>();
+    private boolean readOnly;
+    private Instant now = Instant.now();
+    private ManagerServer manager;
+    private FabricClient api;
+
+    private final Secret secret = new Secret() {
+        @Override
+        public Map<String, String> read() {
+            return Map.copyOf(stored);
+        }
+
+        @Override
+        public void patch(Map<String, String> values) throws IOException {
+            if (readOnly) {
+                throw new IOException("forbidden");
+            }
+            stored.putAll(values);
+        }
+    };
+
+    @BeforeEach
+    void bootstrap() throws IOException {
+        manager = cluster.init("m1");
+        api = client("m1");
+    }
+
+    private FabricClient client(String name) throws IOException {
+        return FabricClient.using(ManagerApiClientFactory.forLocalManager(cluster.dataDirectory(name)));
+    }
+
+    private SecretReconciler pass() {
+        return new SecretReconciler(api, now);
+    }
+
+    private String value(String key) {
+        return requireNonNull(stored.get(key));
+    }
+
+    private boolean renews(CreateTokenRequest request) throws IOException {
+        String before = stored.get(TOKEN);
+        pass().reconcilePeerToken(secret, request);
+        return !value(TOKEN).equals(before);
+    }
+
+    private List<String> tokenStates() {
+        return api.listTokens().value().stream().map(TokenInfo::state).sorted().toList();
+    }
+
+    @Test
+    void renewsPeerTokenAfterHalfOfItsLifetime() throws IOException {
+        assertTrue(renews(PEERS));
+        now = now.plus(Duration.ofHours(11));
+        assertFalse(renews(PEERS));
+        now = now.plus(Duration.ofHours(2));
+        assertTrue(renews(PEERS));
+        assertEquals(List.of("valid", "valid"), tokenStates());
+    }
+
+    @Test
+    void replacesPeerTokenThatIsUnusableOrOutdated() throws IOException {
+        assertTrue(renews(PEERS));
+        api.revokeToken(value(TOKEN_ID), false);
+        assertTrue(renews(PEERS), "revoked");
+        stored.put(TOKEN_ID, "t-0123456789abc");
+        assertTrue(renews(PEERS), "unknown");
+        cluster.joinManager("m2", manager);
+        assertTrue(renews(PEERS), "new manager");
+        assertTrue(renews(PEERS.withTag("site=cloud")), "new tag");
+    }
+
+    @Test
+    void managerTokenIsValidOnlyWhileManagersAreMissing() throws IOException {
+        pass().reconcileManagerToken(secret, 1);
+        assertTrue(stored.containsKey(TOKEN), "a token must mark the cluster as bootstrapped");
+        assertEquals(List.of("revoked"), tokenStates());
+
+        pass().reconcileManagerToken(secret, 2);
+        cluster.join("m2", value(TOKEN));
+        pass().reconcileManagerToken(secret, 2);
+        assertEquals(List.of("revoked", "used-up"), tokenStates());
+        FabricClient second = client("m2");
+        await().until(() -> pass().isLeader() != new SecretReconciler(second, now).isLeader());
+    }
+
+    @Test
+    void keepsCredentialUntilItIsRevoked() throws IOException {
+        pass().reconcileCredential(secret, AccessLevel.ADMIN);
+        String first = value(CREDENTIAL);
+        pass().reconcileCredential(secret, AccessLevel.ADMIN);
+        assertEquals(first, value(CREDENTIAL));
+
+        FabricClient.open(Files.writeString(root.resolve(OPERATOR_FILE), value(OPERATOR_FILE)))
+                .revokeOperator(
+                        OperatorCredential.parse(first).orElseThrow().id().text());
+        pass().reconcileCredential(secret, AccessLevel.ADMIN);
+        assertNotEquals(first, value(CREDENTIAL));
+    }
+
+    @Test
+    void issuesNothingThatItCannotStore() {
+        readOnly = true;
+        assertThrows(IOException.class, () -> renews(PEERS));
+        assertThrows(IOException.class, () -> pass().reconcileCredential(secret, AccessLevel.VIEWER));
+        assertEquals(List.of(), tokenStates());
+        assertEquals(1, api.listOperators().value().size());
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.cli.kubernetes;
+
+import org.jspecify.annotations.NullMarked;
