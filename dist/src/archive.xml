@@ -52,6 +52,7 @@
         <include>deploy/systemd/**</include>
         <include>deploy/ansible/**</include>
         <include>deploy/compose/**</include>
+        <include>deploy/helm/wireguard-fabric/**</include>
         <include>deploy/kubernetes/**</include>
         <include>deploy/prometheus/**</include>
         <include>deploy/grafana/**</include>
