@@ -79,9 +79,10 @@ final class SecretReconciler {
         Map<String, String> stored = secret.read();
         int missing = managers - status.managers().size();
         Optional<TokenInfo> token = validToken(stored);
-        if (!stored.containsKey(TOKEN) || (missing > 0 && token.isEmpty())) {
-            token = Optional.of(
-                    issue(secret, CreateTokenRequest.of(NodeRole.MGMT, MANAGER_TOKEN_TTL, Math.max(1, missing))));
+        var request = CreateTokenRequest.of(NodeRole.MGMT, MANAGER_TOKEN_TTL, Math.max(1, missing));
+        // A spent token must list the current managers too. A pod that starts with it waits until one rejects it.
+        if (token.isEmpty() && (missing > 0 || !inputs(request).equals(stored.get(INPUTS)))) {
+            token = Optional.of(issue(secret, request));
         }
         if (missing <= 0 && token.isPresent()) {
             api.revokeToken(token.get().id().text(), false);

@@ -15,6 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.manager.client.FabricClient;
@@ -115,7 +116,9 @@ class SecretReconcilerTest extends ClusterTestBase {
         pass().reconcileManagerToken(secret, 2);
         cluster.join("m2", value(TOKEN));
         pass().reconcileManagerToken(secret, 2);
-        assertEquals(List.of("revoked", "used-up"), tokenStates());
+        pass().reconcileManagerToken(secret, 2);
+        assertEquals(List.of("revoked", "revoked", "used-up"), tokenStates());
+        assertEquals(2, JoinToken.parseUnverified(value(TOKEN)).managers().size());
         FabricClient second = client("m2");
         await().until(() -> pass().isLeader() != new SecretReconciler(second, now).isLeader());
     }
