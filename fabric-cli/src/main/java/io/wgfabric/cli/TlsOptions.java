@@ -1,6 +1,8 @@
 package io.wgfabric.cli;
 
 import io.wgfabric.manager.storage.TlsSettings;
+import io.wgfabric.manager.tls.CustomCertificate;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,13 +30,23 @@ final class TlsOptions {
     @Option(names = "--tls-key", paramLabel = "FILE", description = "Unencrypted PEM private key for --tls-cert.")
     private @Nullable String keyFile;
 
+    /** @throws IllegalArgumentException if an option is invalid, or names new files that cannot be loaded */
     TlsSettings applyTo(TlsSettings previous) {
         List<String> newNames = names == null
                 ? previous.names()
                 : names.stream().filter(name -> !name.equals(NONE)).toList();
-        return certificateFile == null && keyFile == null
-                ? new TlsSettings(newNames, previous.certificateFile(), previous.keyFile())
+        TlsSettings kept = new TlsSettings(newNames, previous.certificateFile(), previous.keyFile());
+        TlsSettings updated = certificateFile == null && keyFile == null
+                ? kept
                 : new TlsSettings(newNames, absolute(certificateFile), absolute(keyFile));
+        if (!updated.equals(kept)) {
+            try {
+                var unused = CustomCertificate.load(updated);
+            } catch (IOException e) {
+                throw new IllegalArgumentException(e.getMessage(), e);
+            }
+        }
+        return updated;
     }
 
     private static @Nullable String absolute(@Nullable String file) {

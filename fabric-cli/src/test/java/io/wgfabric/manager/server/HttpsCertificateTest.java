@@ -10,6 +10,7 @@ import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.crypto.PemFiles;
 import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.manager.storage.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -94,8 +95,12 @@ class HttpsCertificateTest {
         manager.awaitOutput("Keeping the previous TLS certificate: " + root.resolve("tls.key"));
         assertEquals(0, curl("tls.crt", "ui.example.net"));
 
-        restart("--tls-cert=none");
+        restart();
         assertEquals(0, curl("ca.pem", manager.host()));
+        restart("--tls-cert=none");
+        assertEquals(
+                TlsSettings.DEFAULT,
+                ManagerServer.settings(manager.dataDirectory()).tlsOrDefault());
     }
 
     @Test

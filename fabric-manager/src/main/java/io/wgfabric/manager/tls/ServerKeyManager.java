@@ -42,11 +42,11 @@ public final class ServerKeyManager extends X509ExtendedKeyManager {
 
     private record Entry(String alias, CustomCertificate certificate) {}
 
-    /** @throws IOException if the custom certificate cannot be {@linkplain CustomCertificate#load loaded} */
-    public ServerKeyManager(ReloadableKeyManager cluster, TlsSettings settings) throws IOException {
+    /** Invalid files only cause a warning, so that a failed renewal cannot keep a manager from restarting. */
+    public ServerKeyManager(ReloadableKeyManager cluster, TlsSettings settings) {
         this.cluster = cluster;
         this.settings = settings;
-        CustomCertificate.load(settings).ifPresent(this::use);
+        reload();
     }
 
     /** Rereads the custom certificate. Keeps the previous one while the files are invalid, as during a renewal. */
@@ -54,7 +54,8 @@ public final class ServerKeyManager extends X509ExtendedKeyManager {
         try {
             CustomCertificate.load(settings).ifPresent(this::use);
         } catch (IOException e) {
-            warnOnce("Keeping the previous TLS certificate: " + e.getMessage());
+            String fallback = custom.isEmpty() ? "Using the cluster's" : "Keeping the previous";
+            warnOnce(fallback + " TLS certificate: " + e.getMessage());
         }
     }
 

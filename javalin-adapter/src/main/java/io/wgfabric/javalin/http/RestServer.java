@@ -9,7 +9,6 @@ import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.server.ManagerHttpServer;
 import io.wgfabric.manager.server.PortChecker;
 import io.wgfabric.manager.storage.ServerSettings;
-import io.wgfabric.manager.tls.CustomCertificate;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
@@ -60,7 +59,6 @@ public final class RestServer implements AutoCloseable {
             @Override
             public void check(ServerSettings settings) throws IOException {
                 PortChecker.checkApiPort(settings);
-                var unused = CustomCertificate.load(settings.tlsOrDefault());
             }
 
             @Override
