@@ -67,7 +67,7 @@ final class SecretReconciler {
         Map<String, String> stored = secret.read();
         if (validToken(stored).filter(this::isFresh).isEmpty()
                 || !inputs(request).equals(stored.get(INPUTS))) {
-            issue(secret, request);
+            issue(secret, request, true);
         }
     }
 
@@ -82,9 +82,8 @@ final class SecretReconciler {
         var request = CreateTokenRequest.of(NodeRole.MGMT, MANAGER_TOKEN_TTL, Math.max(1, missing));
         // A spent token must list the current managers too. A pod that starts with it waits until one rejects it.
         if (token.isEmpty() && (missing > 0 || !inputs(request).equals(stored.get(INPUTS)))) {
-            token = Optional.of(issue(secret, request));
-        }
-        if (missing <= 0 && token.isPresent()) {
+            issue(secret, request, missing > 0);
+        } else if (missing <= 0 && token.isPresent()) {
             api.revokeToken(token.get().id().text(), false);
         }
     }
@@ -147,14 +146,17 @@ final class SecretReconciler {
         return Duration.between(token.created(), now).compareTo(Duration.between(now, token.expires())) < 0;
     }
 
-    private TokenInfo issue(Secret secret, CreateTokenRequest request) throws IOException {
+    /** @param usable false to revoke the token before anyone can read it */
+    private void issue(Secret secret, CreateTokenRequest request, boolean usable) throws IOException {
         secret.patch(Map.of());
         String inputs = inputs(request);
         TokenInfo.CreateTokenResponse created = api.createToken(request).value();
         TokenInfo token = created.row();
+        if (!usable) {
+            api.revokeToken(token.id().text(), false);
+        }
         secret.patch(Map.of(TOKEN, created.token(), TOKEN_ID, token.id().text(), INPUTS, inputs));
         LOGGER.log(Level.INFO, "Stored token {0} in {1}; it expires at {2}", token.id(), secret, token.expires());
-        return token;
     }
 
     /** A token lists the managers and the pools, pins the CA, and is signed with a key that can be retired. */

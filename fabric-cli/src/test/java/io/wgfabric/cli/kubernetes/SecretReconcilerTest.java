@@ -37,6 +37,7 @@ class SecretReconcilerTest extends ClusterTestBase {
     private static final CreateTokenRequest PEERS = CreateTokenRequest.of(NodeRole.PEER, Duration.ofHours(24), 0);
 
     private final Map<String, String> stored = new HashMap<>();
+    private List<String> tokenStatesAtLastPatch = List.of();
     private boolean readOnly;
     private Instant now = Instant.now();
     private ManagerServer manager;
@@ -54,6 +55,7 @@ class SecretReconcilerTest extends ClusterTestBase {
                 throw new IOException("forbidden");
             }
             stored.putAll(values);
+            tokenStatesAtLastPatch = tokenStates();
         }
     };
 
@@ -111,7 +113,7 @@ class SecretReconcilerTest extends ClusterTestBase {
     void managerTokenIsValidOnlyWhileManagersAreMissing() throws IOException {
         pass().reconcileManagerToken(secret, 1);
         assertTrue(stored.containsKey(TOKEN), "a token must mark the cluster as bootstrapped");
-        assertEquals(List.of("revoked"), tokenStates());
+        assertEquals(List.of("revoked"), tokenStatesAtLastPatch);
 
         pass().reconcileManagerToken(secret, 2);
         cluster.join("m2", value(TOKEN));
