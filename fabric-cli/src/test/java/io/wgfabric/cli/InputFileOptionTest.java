@@ -71,7 +71,7 @@ class InputFileOptionTest extends ClusterTestBase {
         Path empty = Files.createFile(root.resolve("empty"));
         Path large = Files.writeString(root.resolve("large"), "#".repeat(100_000));
         assertEquals(
-                "fabric: standard input: the file must be a mapping with keys such as 'pools:'; see 'fabric apply --help'",
+                "fabric: standard input: the document must be a mapping with keys such as 'pools:'; see 'fabric apply --help'",
                 CapturedCliResult.executeWithInput(empty, arguments("apply -f -"))
                         .errorLine());
         assertEquals(
