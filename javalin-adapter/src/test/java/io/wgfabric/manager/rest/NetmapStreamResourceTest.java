@@ -81,8 +81,8 @@ class NetmapStreamResourceTest {
                 if (line == null) {
                     return NullNode.getInstance();
                 }
-                bytes += line.length() + 1;
                 JsonNode message = Json.mapper().readTree(line);
+                bytes += message.has("ping") ? 0 : line.length() + 1;
                 if (message.has("netmap")) {
                     List<String> deltaList = new ArrayList<>();
                     message.path("deltas").forEach(delta -> deltaList.add(delta.asString()));
