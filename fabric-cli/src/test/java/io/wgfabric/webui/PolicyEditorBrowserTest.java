@@ -85,8 +85,10 @@ class PolicyEditorBrowserTest extends BrowserTestBase {
         assertThat(page.locator("#dialog")).containsText("applied version 3 while you were editing");
         assertThat(page.locator("#dialog del")).containsText("tcp/443");
         assertTexts("#dialog ins", "+ " + SSH_RULE);
-        confirm("Cancel");
+        allowPort(8443);
+        confirm("Apply");
+        assertThat(page.getByText("has just applied version 4")).isVisible();
         button(page, "Discard changes").click();
-        assertThat(editor()).hasValue(Pattern.compile("tcp/443"));
+        assertThat(editor()).hasValue(Pattern.compile("tcp/8443"));
     }
 }

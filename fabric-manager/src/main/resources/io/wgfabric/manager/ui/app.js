@@ -53,8 +53,14 @@ let lastFingerprint = "";
 let unchangedPolls = 0;
 let disconnectedAt = null;
 
-/** Edits that the user has not applied yet, and the user who made them. They outlive an expired session. */
+/** Edits that the user has not applied yet, and the user who made them. They last until the page unloads. */
 let drafts = {};
+
+addEventListener("beforeunload", (event) => {
+  if (drafts.policy) {
+    event.preventDefault();
+  }
+});
 
 function navigationGroup([heading, views]) {
   return el("div", { role: heading && "group", "aria-label": heading },

@@ -84,7 +84,14 @@ export function policyEditor(context) {
     const confirmed = latest && await confirmDialog("Apply this policy?", output.textContent, "Apply", [
       latest.version !== baseVersion && el("p", { class: "notice mild" }, `${latest.by} applied version ${latest.version} while you were editing. Your policy replaces it.`),
       diff(toYaml(latest.policy), yaml)]);
-    if (confirmed && await runAction(() => mutate("PUT", "/v1/policy", yaml), "Policy applied")) {
+    const replace = async () => {
+      const current = await get("/v1/policy");
+      if (current.version !== latest.version) {
+        throw new Error(`Not applied: ${current.by} has just applied version ${current.version}. Apply again to review the differences.`);
+      }
+      return mutate("PUT", "/v1/policy", yaml);
+    };
+    if (confirmed && await runAction(replace, "Policy applied")) {
       await context.refresh();
       edit(activeText());
     }
@@ -103,9 +110,11 @@ export function policyEditor(context) {
           button("Copy", "copy", () => copy(text.value)),
           discard),
         el("small", {}, "Comments and formatting are not stored."))),
-    load(policy) {
-      edit(toYaml(policy));
-      text.focus();
+    async load(policy) {
+      if (!drafts.policy || await confirmDialog("Discard your changes?", "The editor has changes that are not applied.", "Discard")) {
+        edit(toYaml(policy));
+        text.focus();
+      }
     },
     update(current) {
       active = current;
