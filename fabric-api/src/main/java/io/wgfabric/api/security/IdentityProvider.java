@@ -139,9 +139,12 @@ public record IdentityProvider(
         this(issuer, client, scopes, groupsClaim, roles, recheck, null, null, null);
     }
 
-    /** Returns whether other settings name the same client at the same provider. */
+    /** Returns whether other settings name the same client at the same provider, authenticated by the same CA. */
     public boolean isSameClient(@Nullable IdentityProvider other) {
-        return other != null && issuer.equals(other.issuer) && client.equals(other.client);
+        return other != null
+                && issuer.equals(other.issuer)
+                && client.equals(other.client)
+                && Objects.equals(ca, other.ca);
     }
 
     /** Returns whether a URL is safe from interception. It must use HTTPS, or HTTP on a loopback address. */

@@ -50,7 +50,7 @@ final class OperatorCredentialHandler {
         } else if (!provider.isSameClient(tx.requireCluster().provider())
                 || SetIdentityProviderWithSecret.findSecret(tx.secrets).isEmpty()) {
             String message =
-                    "no client secret is stored for this issuer and client; supply one, or omit clientAuthMethod";
+                    "no client secret is stored for this issuer, CA and client; supply one, or omit clientAuthMethod";
             return rejected("sign-in", Reason.INVALID, message);
         }
         return storeProvider(tx, provider);

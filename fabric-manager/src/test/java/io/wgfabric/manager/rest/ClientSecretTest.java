@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.manager.server.CapturedLog;
 import java.nio.charset.StandardCharsets;
@@ -45,6 +46,12 @@ class ClientSecretTest extends SingleSignOnTestBase {
         TestResponse moved =
                 configure(Map.of("clientAuthMethod", "client_secret_post", "issuer", "https://127.0.0.1:1"));
         assertTrue(moved.body().contains("no client secret is stored"), moved.body());
+        String otherCa = Json.mapper()
+                .readTree(manager.operatorClient().send("GET", "/v1/ca").body())
+                .path("pem")
+                .asString();
+        TestResponse retrusted = configure(Map.of("clientAuthMethod", "client_secret_post", "ca", otherCa));
+        assertTrue(retrusted.body().contains("no client secret is stored"), retrusted.body());
 
         configure(Map.of());
         assertEquals(withoutSecret, manager.view().sealedSecrets());
