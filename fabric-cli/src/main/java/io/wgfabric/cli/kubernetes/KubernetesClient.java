@@ -81,9 +81,13 @@ final class KubernetesClient {
             @Override
             public void patch(Map<String, String> values) throws IOException {
                 byte[] patch = Json.mapper().writeValueAsBytes(Map.of("stringData", values));
-                send(HttpRequest.newBuilder(uri)
+                JsonNode patched = send(HttpRequest.newBuilder(uri)
                         .header("Content-Type", "application/merge-patch+json")
                         .method("PATCH", HttpRequest.BodyPublishers.ofByteArray(patch)));
+                // Kubernetes accepts a patch that changes nothing, which callers send to test for write access.
+                if (patched.path("immutable").asBoolean(false)) {
+                    throw new IOException("the Secret is immutable; recreate it without 'immutable: true'");
+                }
             }
 
             @Override
