@@ -422,6 +422,19 @@ tests:
       - eval_time: 8m
         alertname: FabricKeyRotationSlow
         exp_alerts: []
+  - name: 'the frozen state of an isolated manager is not a slow rotation'
+    interval: 1m
+    input_series:
+      - series: 'fabric_node_condition{instance="m1",job="fabric",node="web-1",condition="key_rotating"}'
+        values: '1x8'
+      - series: 'fabric_raft_leader_known{instance="m1",job="fabric"}'
+        values: '0x8'
+      - series: 'fabric_raft_leader_known{instance="m2",job="fabric"}'
+        values: '1x8'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FabricKeyRotationSlow
+        exp_alerts: []
   - name: 'FabricKeyRotationAborted'
     interval: 1m
     input_series:

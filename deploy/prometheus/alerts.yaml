@@ -18,6 +18,12 @@ groups:
           max by (job, node, functions)
           (fabric_node_up unless on (job, instance) instance:fabric_raft_leader_known:isolated)
 
+      # The netmap alerts do not use this rule: a compromised manager could isolate the one that detects it.
+      - record: node:fabric_node_condition:max
+        expr: >-
+          max by (job, node, condition)
+          (fabric_node_condition unless on (job, instance) instance:fabric_raft_leader_known:isolated)
+
       - alert: FabricManagerDown
         expr: >-
           (up{job="fabric"} == 0) * on (job, instance) group_left (node) instance:fabric_manager_info:last
@@ -110,7 +116,7 @@ groups:
       - alert: FabricNodeDown
         expr: >-
           node:fabric_node_up:max{functions="peer"} == 0
-          unless on (job, node) fabric_node_condition{condition="tunnel_down"} == 1
+          unless on (job, node) node:fabric_node_condition:max{condition="tunnel_down"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -126,7 +132,7 @@ groups:
           runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
 
       - alert: FabricTunnelDown
-        expr: max by (job, node) (fabric_node_condition{condition="tunnel_down"}) == 1
+        expr: max by (job, node) (node:fabric_node_condition:max{condition="tunnel_down"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -134,7 +140,7 @@ groups:
           runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
 
       - alert: FabricSubnetUnreachable
-        expr: max by (job, node) (fabric_node_condition{condition="subnet_unreachable"}) == 1
+        expr: max by (job, node) (node:fabric_node_condition:max{condition="subnet_unreachable"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -142,7 +148,7 @@ groups:
           runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
 
       - alert: FabricNodesUnfiltered
-        expr: max by (job, node) (fabric_node_condition{condition="unfiltered"}) == 1
+        expr: max by (job, node) (node:fabric_node_condition:max{condition="unfiltered"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -164,7 +170,7 @@ groups:
           runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#netmap-rejected-or-out-of-date'
 
       - alert: FabricKeyRotationSlow
-        expr: max by (job, node) (fabric_node_condition{condition="key_rotating"}) == 1
+        expr: max by (job, node) (node:fabric_node_condition:max{condition="key_rotating"}) == 1
         for: 3m
         labels: {severity: warning}
         annotations:

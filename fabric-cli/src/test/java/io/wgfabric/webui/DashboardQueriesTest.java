@@ -121,7 +121,7 @@ class DashboardQueriesTest {
                 queries.add(query.replace("$job", "fabric")
                         .replace("$__rate_interval", "10s")
                         .replace(" > 0", "")
-                        .replace("completed", "aborted"));
+                        .replace("completed", "canceled"));
             }
         }
         assertTrue(queries.size() > 20 && queries.stream().noneMatch(query -> query.contains("$")), queries.toString());

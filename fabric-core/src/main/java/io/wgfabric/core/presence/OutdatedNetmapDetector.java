@@ -31,13 +31,16 @@ public final class OutdatedNetmapDetector {
     /** How long a rejected netmap counts as recent. */
     public static final Duration REJECTION_WINDOW = Duration.ofMinutes(10);
 
+    /** How long a node's own report of a wrong netmap outweighs what other managers relay. */
+    static final Duration DIRECT_REPORT_LIFETIME = Duration.ofMinutes(10);
+
     private static final Logger LOGGER = System.getLogger(OutdatedNetmapDetector.class.getName());
 
     /** The origin of a heartbeat. {@code direct} is false if another manager relayed the heartbeat. */
     private record ReportSource(NodeId node, boolean direct) {}
 
     /** A difference between a node's netmap and the expected one. It is reported once it has persisted. */
-    private record Mismatch(Instant since, String description, boolean reported) {}
+    private record Mismatch(Instant since, Instant lastSeen, String description, boolean reported) {}
 
     private record PublishedVersion(StateVersion version, Instant since) {}
 
@@ -120,16 +123,21 @@ public final class OutdatedNetmapDetector {
             if (resolved != null && resolved.reported()) {
                 LOGGER.log(Level.INFO, "Netmap of node {0} matches the cluster state again", node);
             }
+            // A node that has moved to another manager may not report to this one for hours.
+            mismatches.computeIfPresent(
+                    new ReportSource(node, true),
+                    (key, mismatch) ->
+                            mismatch.lastSeen().plus(DIRECT_REPORT_LIFETIME).isAfter(now) ? mismatch : null);
         }
     }
 
     private void recordMismatch(ReportSource source, String description, Instant now) {
         Mismatch mismatch = mismatches.merge(
                 source,
-                new Mismatch(now, description, false),
-                (previous, ignored) -> new Mismatch(previous.since(), description, previous.reported()));
+                new Mismatch(now, now, description, false),
+                (previous, ignored) -> new Mismatch(previous.since(), now, description, previous.reported()));
         if (!mismatch.reported() && !mismatch.since().plus(GRACE_PERIOD).isAfter(now)) {
-            mismatches.put(source, new Mismatch(mismatch.since(), description, true));
+            mismatches.put(source, new Mismatch(mismatch.since(), now, description, true));
             driftCount.increment();
             String message = "Node {0} has lacked the current network configuration for {2} s ({1});"
                     + " check for a connection problem or a compromised manager";

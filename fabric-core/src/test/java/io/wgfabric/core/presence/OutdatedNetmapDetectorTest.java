@@ -1,6 +1,7 @@
 package io.wgfabric.core.presence;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -95,6 +96,18 @@ class OutdatedNetmapDetectorTest {
         assertTrue(String.valueOf(detector.describe(NODE)).contains("its netmap at revision 1 of epoch 1 differs"));
         assertEquals(1, detector.count());
         sendHeartbeats(1, digest(1));
+        assertNull(detector.describe(NODE));
+    }
+
+    @Test
+    void driftExpiresAfterNodeRecoversThroughAnotherManager() {
+        sendHeartbeats(1, digest(9));
+        Duration halfLifetime = OutdatedNetmapDetector.DIRECT_REPORT_LIFETIME.dividedBy(2);
+
+        sendHeartbeats(1, digest(1), false, halfLifetime);
+        assertNotNull(detector.describe(NODE));
+
+        sendHeartbeats(1, digest(1), false, halfLifetime);
         assertNull(detector.describe(NODE));
     }
 

@@ -46,12 +46,14 @@ public final class NodeLifecycleMetrics {
     private final MeterRegistry registry;
     private final Timer completedRotations;
     private final Timer abortedRotations;
+    private final Timer canceledRotations;
 
     /** Registers every series at zero, because Prometheus sees no increase in one that first appears as 1. */
     public NodeLifecycleMetrics(MeterRegistry registry) {
         this.registry = registry;
         completedRotations = rotations(registry, "completed");
         abortedRotations = rotations(registry, "aborted");
+        canceledRotations = rotations(registry, "canceled");
         for (NodeRole role : NodeRole.values()) {
             joins(role);
             for (DepartureReason reason : DepartureReason.values()) {
@@ -88,10 +90,15 @@ public final class NodeLifecycleMetrics {
         if (rotation == null || (node != null && node.rotation() != null)) {
             return;
         }
-        // An aborted rotation can pass through the last phase too, but leaves the node with its old main key.
-        boolean completed = node != null && node.keysValidSince().isAfter(rotation.began());
+
         Duration duration =
                 Duration.between(rotation.began(), transition.after().time());
+        if (node == null) {
+            canceledRotations.record(duration);
+            return;
+        }
+        // An aborted rotation can pass through the last phase too, but leaves the node with its old main key.
+        boolean completed = node.keysValidSince().isAfter(rotation.began());
         (completed ? completedRotations : abortedRotations).record(duration);
     }
 
@@ -111,7 +118,7 @@ public final class NodeLifecycleMetrics {
 
     private static Timer rotations(MeterRegistry registry, String outcome) {
         return Timer.builder("fabric.key.rotation")
-                .description("Time from the request for a WireGuard key rotation until it is completed or aborted")
+                .description("Duration of WireGuard key rotations: completed, aborted, or canceled by a departure")
                 .tag("outcome", outcome)
                 .serviceLevelObjectives(ROTATION_BUCKETS)
                 .register(registry);

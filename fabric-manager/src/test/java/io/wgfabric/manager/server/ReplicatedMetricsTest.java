@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class ReplicatedMetricsTest extends ClusterTestBase {
     private static final List<String> COUNTERS = List.of(
             "fabric_node_joins_total{role=\"peer\"}",
-            "fabric_key_rotation_seconds_count{outcome=\"aborted\"}",
+            "fabric_key_rotation_seconds_count{outcome=\"canceled\"}",
             "fabric_node_departures_total{reason=\"removed\",role=\"peer\"}");
 
     /** Increments each of the counters once. The removal is submitted twice, as if its response had been lost. */
@@ -75,7 +75,7 @@ class ReplicatedMetricsTest extends ClusterTestBase {
         ManagerServer m3 = cluster.joinManager("m3", m1);
         joinRotateAndRemove("web-1", m2);
         assertCounts(1, m1, m2, m3);
-        String duration = "fabric_key_rotation_seconds_sum{outcome=\"aborted\"}";
+        String duration = "fabric_key_rotation_seconds_sum{outcome=\"canceled\"}";
         assertEquals(value(m1, duration), value(m3, duration));
 
         m1.close();
