@@ -479,7 +479,7 @@ public final class NodeCommand {
                     TimeFormat.formatRelative(node.lastSeen(), now),
                     text(node.rotation())));
             if (wide) {
-                Optional<HeartbeatInfo> heartbeat = Optional.ofNullable(node.heard());
+                Optional<HeartbeatInfo> heartbeat = Optional.ofNullable(node.heartbeat());
                 row.addAll(List.of(
                         TimeFormat.formatRelative(node.standing().statusSince(), now),
                         text(node.standing().cause()),
@@ -502,7 +502,7 @@ public final class NodeCommand {
         if (device != null) {
             return bytes(device.receivedBytes()) + "/" + bytes(device.sentBytes());
         }
-        return Optional.ofNullable(node.heard())
+        return Optional.ofNullable(node.heartbeat())
                 .map(HeartbeatInfo::traffic)
                 .map(traffic -> bytes(traffic.receivedBytes()) + "/" + bytes(traffic.sentBytes()))
                 .orElse("-");

@@ -118,7 +118,7 @@ final class MembershipChecks {
             }
         }
         for (NodeInfo node : nodes) {
-            NodeInfo.HeartbeatInfo heartbeat = node.heard();
+            NodeInfo.HeartbeatInfo heartbeat = node.heartbeat();
             boolean tunnel = heartbeat != null && !heartbeat.backend().equals(Heartbeat.NO_TUNNEL);
             expected.put(node.id(), tunnel && node.standing().status().equals("online"));
         }

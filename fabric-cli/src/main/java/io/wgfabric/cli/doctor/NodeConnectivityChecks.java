@@ -43,7 +43,7 @@ final class NodeConnectivityChecks {
         }
 
         private boolean hasTunnel() {
-            NodeInfo.HeartbeatInfo heartbeat = node.heard();
+            NodeInfo.HeartbeatInfo heartbeat = node.heartbeat();
             return heartbeat == null || !heartbeat.backend().equals(Heartbeat.NO_TUNNEL);
         }
 

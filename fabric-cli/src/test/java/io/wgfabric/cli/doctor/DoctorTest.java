@@ -133,7 +133,7 @@ class DoctorTest extends ClusterTestBase {
     void expectsNoPingReplyFromManagerWithoutTunnel() throws Exception {
         cluster.init("m1");
         FabricClient api = FabricClient.open(root.resolve("m1/operator.json"));
-        await().until(() -> api.getNode("m1").value().heard() != null);
+        await().until(() -> api.getNode("m1").value().heartbeat() != null);
 
         StatusResponse status = api.getStatus().value();
         assertEquals("online", status.managers().get(0).status());

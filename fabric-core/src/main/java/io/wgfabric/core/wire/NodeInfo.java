@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param addresses the overlay addresses, at most one per address family
  * @param lastSeen the time of the last heartbeat, by the responding manager's clock
  * @param rotation the current key rotation phase, if any
- * @param heard requires a heartbeat from the node
+ * @param heartbeat requires a heartbeat from the node
  * @param endpoints where other nodes reach the node's WireGuard interfaces
  * @param services the manager's service addresses; absent for other nodes
  * @param keys the node's WireGuard public keys
@@ -49,7 +49,7 @@ public record NodeInfo(
         List<Address> addresses,
         @Nullable Instant lastSeen,
         @Nullable @TextOf(KeyRotation.Phase.class) String rotation,
-        @JsonUnwrapped @Nullable HeartbeatInfo heard,
+        @JsonUnwrapped @Nullable HeartbeatInfo heartbeat,
         NodeEndpoints endpoints,
         @Nullable ManagerEndpoints services,
         NodePublicKeys keys,
@@ -60,7 +60,7 @@ public record NodeInfo(
         @Nullable Boolean stale) {
     public NodeInfo {
         // Jackson creates an unwrapped component even if none of its fields are present.
-        heard = heard == null || heard.applied() == null ? null : heard;
+        heartbeat = heartbeat == null || heartbeat.applied() == null ? null : heartbeat;
     }
 
     /** The lifecycle state of a node, or its presence if it is active. */

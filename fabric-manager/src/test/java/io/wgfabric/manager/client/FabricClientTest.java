@@ -107,7 +107,7 @@ class FabricClientTest {
         assertEquals(
                 List.of("web-1", "web-2"),
                 nodes.value().stream().map(node -> node.name().text()).toList());
-        assertNull(nodes.value().get(0).heard());
+        assertNull(nodes.value().get(0).heartbeat());
         assertEquals("eu", nodes.json().at("/1/placement/region").asString());
         assertTrue(nodes.isStale());
         assertEquals(1, staleReads.get());
