@@ -12,7 +12,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The result of pinging every node from every other node over the overlay.
@@ -24,6 +26,12 @@ import java.util.stream.Collectors;
  */
 public record MeshReachability(
         Map<String, List<Address>> nodes, Duration elapsed, Map<String, Set<Address>> unreachable) {
+
+    /**
+     * The nodes form a ring, and each round covers this many more neighbors on both sides. A node that connected to all
+     * others at once would need far more than its share of the host's CPUs.
+     */
+    private static final int NEIGHBORS_PER_ROUND = 8;
 
     public MeshReachability {
         nodes = Collections.unmodifiableMap(new LinkedHashMap<>(nodes));
@@ -41,13 +49,19 @@ public record MeshReachability(
                     .forEach((node, nodeAddresses) -> addresses.put(node.name(), nodeAddresses));
             return addresses.values().stream().noneMatch(MeshReachability::lacksAddressFamily);
         });
-        Set<Address> allAddresses =
-                addresses.values().stream().flatMap(List::stream).collect(Collectors.toSet());
         Map<FabricNode, Set<Address>> pending = new HashMap<>();
-        nodes.forEach(node -> pending.put(node, allAddresses));
+        for (int distance = 0; distance <= nodes.size() / 2; distance += NEIGHBORS_PER_ROUND) {
+            int nearest = distance;
+            ParallelTaskRunner.map(
+                            nodes,
+                            node -> ping(
+                                    node, neighbors(List.copyOf(addresses.values()), nodes.indexOf(node), nearest)))
+                    .forEach((node, failed) -> pending.computeIfAbsent(node, any -> new TreeSet<>())
+                            .addAll(failed));
+        }
         Await.poll(timeout.minus(Durations.since(start)), () -> {
             pending.putAll(ParallelTaskRunner.map(
-                    pending.keySet(), node -> node.unreachable(pending.getOrDefault(node, allAddresses))));
+                    pending.keySet(), node -> ping(node, pending.getOrDefault(node, Set.of()))));
             pending.values().removeIf(Set::isEmpty);
             return pending.isEmpty();
         });
@@ -59,6 +73,24 @@ public record MeshReachability(
         });
         pending.forEach((node, targets) -> unreachable.put(node.name(), targets));
         return new MeshReachability(addresses, Durations.since(start), unreachable);
+    }
+
+    /** Returns the addresses that the node at an index of the ring pings in the round that starts at a distance. */
+    private static Set<Address> neighbors(List<List<Address>> ring, int index, int nearest) {
+        return IntStream.range(nearest, Math.min(nearest + NEIGHBORS_PER_ROUND, ring.size() / 2 + 1))
+                .flatMap(distance -> IntStream.of(index + distance, index - distance))
+                .mapToObj(other -> ring.get(Math.floorMod(other, ring.size())))
+                .flatMap(List::stream)
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * Pings again while more targets reply, and returns the rest. The first ping to a peer sets up its connection, so
+     * this keeps the next node from adding to the load of a slow host.
+     */
+    private static Set<Address> ping(FabricNode node, Set<Address> targets) {
+        Set<Address> failed = targets.isEmpty() ? targets : node.unreachable(targets);
+        return failed.size() == targets.size() ? failed : ping(node, failed);
     }
 
     private static boolean lacksAddressFamily(List<Address> nodeAddresses) {
