@@ -53,7 +53,7 @@ final class ReconcileScheduler {
         }
     }
 
-    /** Schedules a reconcile pass to run within one second. A burst of calls causes one pass. */
+    /** Schedules a reconcile pass to run within one second, unless passes are slow. A burst causes one pass. */
     void wakeSoon() {
         lock.lock();
         try {
@@ -91,9 +91,10 @@ final class ReconcileScheduler {
     void await(Duration requested) throws InterruptedException {
         Duration elapsed = Duration.ofNanos(clock.nanoTime() - passStartNanos);
         Duration delay = throttle(requested, elapsed, lastPassDuration, urgent);
+        Duration soonDelay = throttle(RETRY_DELAY, elapsed, lastPassDuration, urgent);
         lastPassDuration = elapsed;
         long deadline = clock.nanoTime() + delay.toNanos();
-        long soonDeadline = clock.nanoTime() + RETRY_DELAY.toNanos();
+        long soonDeadline = clock.nanoTime() + soonDelay.toNanos();
         lock.lock();
         try {
             long remaining = delay.toNanos();

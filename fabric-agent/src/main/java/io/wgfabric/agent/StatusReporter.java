@@ -9,6 +9,7 @@ import io.wgfabric.agent.heartbeat.ReconcileStatus;
 import io.wgfabric.agent.metrics.PeerStatusSampler;
 import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.routing.SubnetReachabilityChecker;
+import io.wgfabric.agent.system.SchedulingDelay;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
@@ -229,7 +230,9 @@ final class StatusReporter {
         }
         try {
             health.update(paths.lacksRelay(), status.stats().reports());
-            boolean pairsReported = !reportPeers || sampler.hasReported(reportablePairs(status));
+            // On a starved host, tunnel reports wait for the next heartbeat that is needed anyway.
+            boolean pairsReported =
+                    !reportPeers || SchedulingDelay.PROCESS.isStarved() || sampler.hasReported(reportablePairs(status));
             boolean skip =
                     periodic && pairsReported && suppressor.trySkip(receiver.currentStream(), this::stableStatus);
             if ((!skip || suppressor.isHalfway() || renewer.isCaSwitchPending()) && renewer.renewIfDue()) {

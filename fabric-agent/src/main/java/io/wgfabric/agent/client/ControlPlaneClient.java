@@ -1,5 +1,6 @@
 package io.wgfabric.agent.client;
 
+import io.wgfabric.agent.system.SchedulingDelay;
 import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.core.wire.Heartbeat;
@@ -109,7 +110,8 @@ public final class ControlPlaneClient {
 
     private boolean isSlow() {
         Long since = slowSince;
-        return since != null && System.nanoTime() - since < SLOW_MODE_DURATION.toNanos();
+        return SchedulingDelay.PROCESS.isStarved()
+                || (since != null && System.nanoTime() - since < SLOW_MODE_DURATION.toNanos());
     }
 
     /** Returns whether to retry with a longer connect timeout. Also records the time of a timeout. */
@@ -330,7 +332,7 @@ public final class ControlPlaneClient {
             String manager, String method, String path, @Nullable Object body, String requestId, Duration timeout) {
         var content = body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(JsonRecordCodec.write(body));
         return request(manager, path, requestId)
-                .timeout(timeout)
+                .timeout(SchedulingDelay.PROCESS.extend(timeout))
                 .header("Content-Type", "application/json")
                 .method(method, content)
                 .build();
@@ -397,7 +399,7 @@ public final class ControlPlaneClient {
             String secondary = addresses.get(1 + Math.floorMod(index + secondaryFailures.get(), addresses.size() - 1));
             HttpRequest request =
                     request(secondary, "POST", path, body, UUID.randomUUID().toString(), timeout);
-            ManagerHttpClient client = clients.get(secondary, false);
+            ManagerHttpClient client = clients.get(secondary, isSlow());
             var unused = client.sendAsync(request, BodyHandlers.discarding()).whenComplete((response, failure) -> {
                 if (failure != null) {
                     secondaryFailures.incrementAndGet();
@@ -437,7 +439,7 @@ public final class ControlPlaneClient {
                 .header("Content-Type", "application/octet-stream")
                 .method(method, body)
                 .build();
-        return clients.get(manager, true).sendAsync(request, handler);
+        return clients.get(true).sendAsync(request, handler);
     }
 
     /** Returns whether the latest {@link #openStream} fell back to an overlay address that is no longer needed. */

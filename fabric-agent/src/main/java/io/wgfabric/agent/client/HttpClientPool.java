@@ -2,10 +2,10 @@ package io.wgfabric.agent.client;
 
 import java.net.http.HttpConnectTimeoutException;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -26,8 +26,8 @@ public final class HttpClientPool {
 
     private final ProxySettings proxies;
 
-    /** The managers whose last response came through the client with the long timeout. */
-    private final Set<String> slowlyConnected = new HashSet<>();
+    /** The client through which each manager has answered the last request. */
+    private final Map<String, ManagerHttpClient> connected = new HashMap<>();
 
     private Supplier<SSLContext> tlsSupplier;
     private @Nullable SSLContext tls;
@@ -55,7 +55,7 @@ public final class HttpClientPool {
         tls = null;
         shortTimeoutClient = null;
         longTimeoutClient = null;
-        slowlyConnected.clear();
+        connected.clear();
     }
 
     private ManagerHttpClient newClient(Duration connectTimeout) {
@@ -63,20 +63,22 @@ public final class HttpClientPool {
         return new ManagerHttpClient(tls, connectTimeout, proxies, manager -> overlayAddresses.contains(manager));
     }
 
-    /** Returns the client for a manager. A connection that needed the long timeout is reused while it works. */
+    /** Returns the client for a manager. A connection is reused while it works, whichever timeout it needed. */
     synchronized ManagerHttpClient get(String manager, boolean longTimeout) {
-        return get(longTimeout || slowlyConnected.contains(manager));
+        ManagerHttpClient client = connected.get(manager);
+        return client == null ? get(longTimeout) : client;
     }
 
     synchronized void recordAttempt(String manager, ManagerHttpClient client, boolean responded) {
-        if (responded && client == longTimeoutClient) {
-            slowlyConnected.add(manager);
+        if (responded && (client == shortTimeoutClient || client == longTimeoutClient)) {
+            connected.put(manager, client);
         } else {
-            slowlyConnected.remove(manager);
+            connected.remove(manager);
         }
     }
 
-    private ManagerHttpClient get(boolean longTimeout) {
+    /** Returns the client for a new connection. */
+    synchronized ManagerHttpClient get(boolean longTimeout) {
         if (!longTimeout) {
             shortTimeoutClient = shortTimeoutClient == null ? newClient(CONNECT_TIMEOUT) : shortTimeoutClient;
             return shortTimeoutClient;
@@ -87,7 +89,7 @@ public final class HttpClientPool {
 
     /** Discards all pooled connections. Otherwise the JDK would keep using a dead one for 15 minutes. */
     synchronized void discardAll() {
-        slowlyConnected.clear();
+        connected.clear();
         Stream.of(shortTimeoutClient, longTimeoutClient)
                 .filter(Objects::nonNull)
                 .forEach(ManagerHttpClient::discardConnections);

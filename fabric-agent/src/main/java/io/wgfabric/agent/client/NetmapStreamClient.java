@@ -1,5 +1,6 @@
 package io.wgfabric.agent.client;
 
+import io.wgfabric.agent.system.SchedulingDelay;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.codec.JsonRecordCodec;
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -245,10 +247,12 @@ public final class NetmapStreamClient implements AutoCloseable {
     private void runWatchdog() {
         long delayNanos = READ_TIMEOUT.toNanos();
         while (!closed) {
+            long dueNanos = System.nanoTime() + delayNanos;
             LockSupport.parkNanos(delayNanos);
+            SchedulingDelay.PROCESS.record(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - dueNanos));
             InputStream stream = activeStream;
             long idleNanos = stream == null ? 0 : System.nanoTime() - lastLineNanos;
-            long timeoutNanos = readTimeout.toNanos();
+            long timeoutNanos = SchedulingDelay.PROCESS.extend(readTimeout.toNanos());
             if (stream != null && idleNanos > timeoutNanos) {
                 lastLineNanos = System.nanoTime();
                 // Retrying this manager first would take long enough for the others to mark the node offline.
@@ -257,7 +261,7 @@ public final class NetmapStreamClient implements AutoCloseable {
                 closeQuietly(stream);
             }
             // Sleep until the timeout can next expire, to minimize wakeups on an idle node.
-            delayNanos = Math.max(timeoutNanos - idleNanos, READ_TIMEOUT.toNanos() / 10);
+            delayNanos = Math.max(readTimeout.toNanos() - idleNanos, READ_TIMEOUT.toNanos() / 10);
         }
     }
 

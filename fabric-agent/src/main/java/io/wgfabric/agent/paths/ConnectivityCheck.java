@@ -17,13 +17,18 @@ import org.jspecify.annotations.Nullable;
  *
  * @param purpose null in a response
  * @param initiation a WireGuard handshake initiation for the receiver, or null; see {@link HandshakeArbiter}
+ * @param overloaded whether the sender is starved of CPU, and asks for fewer checks
  */
 record ConnectivityCheck(
         Bytes transaction,
         @Nullable Purpose purpose,
-        @Nullable Bytes initiation) {
+        @Nullable Bytes initiation,
+        boolean overloaded) {
     /** A comprehension-optional attribute of this protocol. Its value is the ordinal of the purpose. */
     private static final int PURPOSE_ATTRIBUTE = 0xc0f0;
+
+    /** A comprehension-optional attribute without a value. */
+    private static final int OVERLOADED_ATTRIBUTE = 0xc0f1;
 
     private static final byte[] KEY_LABEL = "wgfabric connectivity check 1".getBytes(StandardCharsets.US_ASCII);
 
@@ -59,8 +64,9 @@ record ConnectivityCheck(
         if (!message.isSignedWith(key)) {
             return Optional.empty();
         }
+        boolean overloaded = message.attribute(OVERLOADED_ATTRIBUTE).isPresent();
         if (message.type() != StunMessage.REQUEST) {
-            return Optional.of(new ConnectivityCheck(message.transaction(), null, null));
+            return Optional.of(new ConnectivityCheck(message.transaction(), null, null, overloaded));
         }
         Purpose purpose = message.attribute(PURPOSE_ATTRIBUTE)
                 .filter(value -> value.length() == 1)
@@ -72,11 +78,11 @@ record ConnectivityCheck(
                 .filter(data -> WireGuardMessageType.of(Unpooled.wrappedBuffer(data.toArray()))
                         == WireGuardMessageType.INITIATION)
                 .orElse(null);
-        return Optional.of(new ConnectivityCheck(message.transaction(), purpose, initiation));
+        return Optional.of(new ConnectivityCheck(message.transaction(), purpose, initiation, overloaded));
     }
 
-    ConnectivityCheck response() {
-        return new ConnectivityCheck(transaction, null, null);
+    ConnectivityCheck response(boolean responderOverloaded) {
+        return new ConnectivityCheck(transaction, null, null, responderOverloaded);
     }
 
     @SuppressWarnings("EnumOrdinal")
@@ -89,6 +95,9 @@ record ConnectivityCheck(
         }
         if (initiation != null) {
             message.add(StunMessage.DATA, initiation.toArray());
+        }
+        if (overloaded) {
+            message.add(OVERLOADED_ATTRIBUTE, new byte[0]);
         }
         return message.sign(key);
     }

@@ -21,7 +21,7 @@ final class PathStateMachine {
     /** How long a connection stays up without traffic. Exceeds the 10 s after which WireGuard acknowledges data. */
     static final long IDLE_AFTER_MILLIS = 14_000;
 
-    // Timeouts are fractions of the check interval, which is longer on a node with many connections.
+    // Timeouts are fractions of the check interval, which is longer on a node with many connections or little CPU.
 
     /** The fraction after which a connecting node tries the relays too. It doubles with each round of checks. */
     private static final int FIRST_RETRY_DIVISOR = 20;
@@ -29,6 +29,7 @@ final class PathStateMachine {
     /** The fraction that a selected path has to answer a check, unless its round-trip time calls for more. */
     private static final int TIMEOUT_DIVISOR = 4;
 
+    /** The longest timeout, unless half of the check interval is longer. */
     private static final long MAX_RETRY_MILLIS = 2_000;
 
     /** The unanswered rounds after which the peer's agent may be down, although its WireGuard is up. */
@@ -160,7 +161,7 @@ final class PathStateMachine {
                 ? Math.max(intervalMillis / TIMEOUT_DIVISOR, 2 * state.checks().roundTripMillis())
                         << Math.max(0, unanswered - PathState.SUSPECT_AFTER)
                 : (intervalMillis / FIRST_RETRY_DIVISOR) << unanswered;
-        return Math.min(timeout, MAX_RETRY_MILLIS);
+        return Math.min(timeout, Math.max(MAX_RETRY_MILLIS, intervalMillis / 2));
     }
 
     /** The longer a connection has been relayed, the less likely a direct path is. */

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * forwards the packets that WireGuard sends to the agent instead of to the peer. Confined to the event loop.
  */
 final class PeerConnection {
+    /** The checks also keep NAT mappings open, so the interval must stay well below their timeout. */
+    static final long MAX_CHECK_INTERVAL_MILLIS = 10_000;
+
     /** The most packets held while connecting, as many as WireGuard holds during a handshake. */
     private static final int MAX_HELD_PACKETS = 128;
 
@@ -39,6 +42,9 @@ final class PeerConnection {
         long nowMillis();
 
         long checkIntervalMillis();
+
+        /** Returns whether this node is starved of CPU. */
+        boolean isOverloaded();
 
         /** Returns the relays with which this node is registered. */
         List<NodeId> relays();
@@ -91,6 +97,11 @@ final class PeerConnection {
     /** The endpoint from which the peer last sent directly. Behind some NATs, it is not among its candidates. */
     private @Nullable Endpoint learned;
 
+    /** The path on which the held handshake response has already been sent. */
+    private @Nullable NetworkPath respondedOn;
+
+    private boolean peerOverloaded;
+    private int relayTurn;
     private long lastCheckReceivedAt = PathState.NEVER;
     private int heldSentUnverified;
     private @Nullable Bytes initiationSentUnverified;
@@ -174,6 +185,10 @@ final class PeerConnection {
             held.add(ByteBufUtil.getBytes(packet));
             if (heldSentUnverified > 0) {
                 sendUnverified();
+            } else if (type == WireGuardMessageType.RESPONSE && sender instanceof NetworkPath.Direct direct) {
+                // A busy initiator may not answer a check before its handshake expires.
+                respondedOn = direct;
+                environment.sendToPeer(direct, packet);
             }
             return;
         }
@@ -203,12 +218,13 @@ final class PeerConnection {
             return;
         }
         long now = environment.nowMillis();
+        peerOverloaded = check.overloaded();
         Purpose purpose = check.purpose();
         if (purpose == null) {
             onResponse(check.transaction(), path, now);
             return;
         }
-        responder.accept(check.response().encode(self, peer, key));
+        responder.accept(check.response(environment.isOverloaded()).encode(self, peer, key));
         sender = path;
         learned = path instanceof NetworkPath.Direct direct ? direct.endpoint() : learned;
         lastCheckReceivedAt = now;
@@ -242,8 +258,8 @@ final class PeerConnection {
     void handle(PathEvent event) {
         long now = environment.nowMillis();
         PathState before = state;
-        PathStateMachine.Transition transition =
-                PathStateMachine.next(before, event, now, environment.checkIntervalMillis());
+        long interval = isOverloaded() ? MAX_CHECK_INTERVAL_MILLIS : environment.checkIntervalMillis();
+        PathStateMachine.Transition transition = PathStateMachine.next(before, event, now, interval);
         state = transition.state();
         perform(transition.actions());
         if (state.phase() != PathPhase.CONNECTING) {
@@ -251,6 +267,7 @@ final class PeerConnection {
         }
         if (state.phase() == PathPhase.IDLE) {
             pendingChecks.clear();
+            peerOverloaded = false;
         } else if (state.checks().dueAt() != before.checks().dueAt()) {
             environment.schedule(state.checks().dueAt() - now);
         }
@@ -269,9 +286,7 @@ final class PeerConnection {
                     case PUNCH_HOLES -> directPaths().forEach(path -> checks.put(path, Purpose.ROUTINE));
                     case DISCOVER_DIRECT -> directPaths().forEach(path -> checks.put(path, Purpose.DISCOVERY));
                     case DISCOVER_RELAYED ->
-                        environment
-                                .relays()
-                                .forEach(relay -> checks.put(new NetworkPath.Relayed(relay), Purpose.DISCOVERY));
+                        relaysToCheck().forEach(relay -> checks.put(new NetworkPath.Relayed(relay), Purpose.DISCOVERY));
                     case ANNOUNCE_FAILOVER -> checks.put(Objects.requireNonNull(state.path()), Purpose.FAILOVER);
                     case SEND_UNVERIFIED -> sendUnverified();
                 }
@@ -283,6 +298,18 @@ final class PeerConnection {
     /** Opens this node's NAT for the peer, and shows it this node's current address. It does not wake either end. */
     void announce() {
         perform(Set.of(PathStateMachine.Action.PUNCH_HOLES));
+    }
+
+    /** Late responses from an overloaded node do not mean a broken path, and more checks would delay them further. */
+    private boolean isOverloaded() {
+        return peerOverloaded || environment.isOverloaded();
+    }
+
+    private List<NodeId> relaysToCheck() {
+        List<NodeId> relays = environment.relays();
+        return isOverloaded() && !relays.isEmpty()
+                ? List.of(relays.get(Math.floorMod(relayTurn++, relays.size())))
+                : relays;
     }
 
     private List<NetworkPath> directPaths() {
@@ -297,7 +324,8 @@ final class PeerConnection {
             return;
         }
         long now = environment.nowMillis();
-        var check = new ConnectivityCheck(StunMessage.newTransaction(), purpose, handshakes.outgoing(now));
+        var check = new ConnectivityCheck(
+                StunMessage.newTransaction(), purpose, handshakes.outgoing(now), environment.isOverloaded());
         if (pendingChecks.size() == MAX_PENDING_CHECKS) {
             pendingChecks.remove(pendingChecks.keySet().iterator().next());
         }
@@ -337,7 +365,11 @@ final class PeerConnection {
     private void releaseHeld() {
         NetworkPath path = state.path();
         if (path != null) {
-            held.forEach(packet -> environment.sendToPeer(path, Unpooled.wrappedBuffer(packet)));
+            boolean responded = path.equals(respondedOn);
+            held.stream()
+                    .map(Unpooled::wrappedBuffer)
+                    .filter(packet -> !responded || WireGuardMessageType.of(packet) != WireGuardMessageType.RESPONSE)
+                    .forEach(packet -> environment.sendToPeer(path, packet));
         }
         discardHeld();
     }
@@ -345,6 +377,7 @@ final class PeerConnection {
     void discardHeld() {
         holdBudget.release(held.size());
         held.clear();
+        respondedOn = null;
         heldSentUnverified = 0;
     }
 

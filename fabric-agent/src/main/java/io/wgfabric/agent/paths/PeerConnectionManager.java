@@ -8,6 +8,7 @@ import io.wgfabric.agent.relay.RelayAddress;
 import io.wgfabric.agent.relay.RelayClient;
 import io.wgfabric.agent.relay.RelayFrame;
 import io.wgfabric.agent.relay.RelayStatus;
+import io.wgfabric.agent.system.SchedulingDelay;
 import io.wgfabric.agent.udp.UdpEventLoop;
 import io.wgfabric.agent.udp.UdpSocket;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
@@ -51,9 +52,6 @@ public final class PeerConnectionManager implements AutoCloseable {
     private static final Address LOOPBACK = Address.parse("127.0.0.1");
 
     private static final long MIN_CHECK_INTERVAL_MILLIS = 1_000;
-
-    /** The checks also keep NAT mappings open, so the interval must stay well below their timeout. */
-    private static final long MAX_CHECK_INTERVAL_MILLIS = 10_000;
 
     /** Stretches the check interval on a node with many active connections, to bound its packet rate. */
     private static final long CHECK_INTERVAL_MILLIS_PER_CONNECTION = 50;
@@ -399,7 +397,12 @@ public final class PeerConnectionManager implements AutoCloseable {
         @Override
         public long checkIntervalMillis() {
             long scaled = activeCount * CHECK_INTERVAL_MILLIS_PER_CONNECTION;
-            return Math.min(Math.max(scaled, MIN_CHECK_INTERVAL_MILLIS), MAX_CHECK_INTERVAL_MILLIS);
+            return Math.min(Math.max(scaled, MIN_CHECK_INTERVAL_MILLIS), PeerConnection.MAX_CHECK_INTERVAL_MILLIS);
+        }
+
+        @Override
+        public boolean isOverloaded() {
+            return SchedulingDelay.PROCESS.isStarved();
         }
 
         @Override

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.nat.StunMessage;
 import io.wgfabric.agent.relay.RelayStatus.Transport;
+import io.wgfabric.agent.system.SchedulingDelay;
 import io.wgfabric.agent.udp.UdpEventLoop;
 import io.wgfabric.agent.udp.UdpSocket;
 import io.wgfabric.api.common.Bytes;
@@ -186,7 +187,7 @@ final class RelaySession {
         } else {
             candidates().forEach(candidate -> socket.send(candidate, bytes));
         }
-        timer.schedule(FIRST_TIMEOUT_MILLIS << Math.min(attempts, UDP_ATTEMPTS - 1));
+        timer.schedule(SchedulingDelay.PROCESS.extend(FIRST_TIMEOUT_MILLIS) << Math.min(attempts, UDP_ATTEMPTS - 1));
         attempts++;
     }
 

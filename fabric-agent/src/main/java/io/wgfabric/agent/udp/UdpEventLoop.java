@@ -6,6 +6,7 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.wgfabric.agent.system.SchedulingDelay;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.Callable;
@@ -29,6 +30,9 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
     private final boolean isNative = Epoll.isAvailable();
     private final MultiThreadIoEventLoopGroup group;
     private final EventLoop loop;
+
+    /** When the scheduling delay was last sampled. Confined to the loop. */
+    private long sampledAt = nowMillis();
 
     public UdpEventLoop(String threadName) {
         group = new MultiThreadIoEventLoopGroup(
@@ -86,6 +90,7 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
     public final class Timer {
         private final Runnable task;
         private @Nullable Future<?> pending;
+        private long dueAt;
 
         private Timer(Runnable task) {
             this.task = task;
@@ -95,6 +100,7 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
         public void schedule(long delayMillis) {
             cancel();
             if (!loop.isShuttingDown()) {
+                dueAt = nowMillis() + Math.max(0, delayMillis);
                 pending = loop.schedule(this::run, delayMillis, TimeUnit.MILLISECONDS);
             }
         }
@@ -107,6 +113,11 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
         }
 
         private void run() {
+            // One pause delays many timers, but counts once.
+            if (dueAt > sampledAt) {
+                sampledAt = nowMillis();
+                SchedulingDelay.PROCESS.record(sampledAt - dueAt);
+            }
             pending = null;
             try {
                 task.run();

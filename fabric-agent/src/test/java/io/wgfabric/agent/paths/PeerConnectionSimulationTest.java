@@ -132,6 +132,39 @@ class PeerConnectionSimulationTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void bothEndsCheckRarelyWhileOneIsOverloaded(Network network) {
+        int normal = packetsAfterConnecting(network, false);
+        int overloaded = packetsAfterConnecting(network, true);
+
+        assertTrue(overloaded < normal / 2, overloaded + " packets against " + normal);
+    }
+
+    private static int packetsAfterConnecting(Network network, boolean overloaded) {
+        SimulatedTunnel tunnel = tunnel(network, 1);
+        tunnel.a.overloaded = overloaded;
+        tunnel.a.send();
+        tunnel.run(3_000);
+        assertEquals(Set.of(1), tunnel.b.received.keySet());
+        int before = tunnel.packetsSent;
+        tunnel.run(30_000);
+        return tunnel.packetsSent - before;
+    }
+
+    @Test
+    void handshakeCompletesAlthoughTheInitiatorsAgentStalls() {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.directDelay = 20;
+        tunnel.a.send();
+        tunnel.run(10);
+        tunnel.a.agentRuns = false;
+
+        tunnel.run(200);
+
+        assertEquals(Set.of(1), tunnel.b.received.keySet());
+    }
+
     @Test
     void reachesPeerWhoseAgentIsDown() {
         SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
@@ -179,7 +212,8 @@ class PeerConnectionSimulationTest {
     @Test
     void ignoresCheckSignedWithAnotherKey() {
         SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
-        var check = new ConnectivityCheck(StunMessage.newTransaction(), ConnectivityCheck.Purpose.FAILOVER, null);
+        var check =
+                new ConnectivityCheck(StunMessage.newTransaction(), ConnectivityCheck.Purpose.FAILOVER, null, false);
         StunMessage forged = StunMessage.parse(check.encode(NodeId.of(2), NodeId.of(1), Bytes.sha256()))
                 .orElseThrow();
         List<byte[]> responses = new ArrayList<>();

@@ -83,6 +83,7 @@ final class SimulatedTunnel {
         /** The time at which each of the peer's packets arrived. */
         final Map<Integer, Long> received = new TreeMap<>();
 
+        boolean overloaded;
         boolean agentRuns = true;
         boolean acceptsDirect = true;
 
@@ -207,6 +208,11 @@ final class SimulatedTunnel {
         @Override
         public long checkIntervalMillis() {
             return 1_000;
+        }
+
+        @Override
+        public boolean isOverloaded() {
+            return overloaded;
         }
 
         @Override

@@ -1,0 +1,27 @@
+package io.wgfabric.agent.system;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class SchedulingDelayTest {
+    private final SchedulingDelay delay = new SchedulingDelay();
+
+    private long timeoutAfter(long... lateMillis) {
+        LongStream.of(lateMillis).forEach(delay::record);
+        return delay.extend(1_000);
+    }
+
+    @Test
+    void ignoresSinglePausesAndShortDelays() {
+        assertEquals(1_000, timeoutAfter(15, 60_000, 15, 15, 900, 15, 15, -1, 15));
+    }
+
+    @Test
+    void extendsTimeoutsWithinBoundsUntilTimersArePunctualAgain() {
+        assertEquals(3_000, timeoutAfter(30, 30, 30, 30, 30));
+        assertEquals(8_000, timeoutAfter(900, 900, 900, 900, 900));
+        assertEquals(1_000, timeoutAfter(0, 0, 0, 0, 0));
+    }
+}
