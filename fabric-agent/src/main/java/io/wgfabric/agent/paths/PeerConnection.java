@@ -97,7 +97,7 @@ final class PeerConnection {
     /** The endpoint from which the peer last sent directly. Behind some NATs, it is not among its candidates. */
     private @Nullable Endpoint learned;
 
-    /** The path on which the held handshake response has already been sent. */
+    /** The path on which the latest held handshake response has already been sent. */
     private @Nullable NetworkPath respondedOn;
 
     private boolean peerOverloaded;
@@ -185,10 +185,12 @@ final class PeerConnection {
             held.add(ByteBufUtil.getBytes(packet));
             if (heldSentUnverified > 0) {
                 sendUnverified();
-            } else if (type == WireGuardMessageType.RESPONSE && sender instanceof NetworkPath.Direct direct) {
+            } else if (type == WireGuardMessageType.RESPONSE) {
                 // A busy initiator may not answer a check before its handshake expires.
-                respondedOn = direct;
-                environment.sendToPeer(direct, packet);
+                respondedOn = sender instanceof NetworkPath.Direct ? sender : null;
+                if (respondedOn != null) {
+                    environment.sendToPeer(respondedOn, packet);
+                }
             }
             return;
         }

@@ -1,5 +1,7 @@
 package io.wgfabric.agent.system;
 
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Arrays;
 
@@ -12,9 +14,13 @@ public final class SchedulingDelay {
     /** The instance for this process, whose threads share their CPUs. */
     public static final SchedulingDelay PROCESS = new SchedulingDelay();
 
+    private static final Logger LOGGER = System.getLogger(SchedulingDelay.class.getName());
+
     /** The delay for which the timeouts are designed. */
     private static final long NORMAL_MILLIS = 10;
 
+    private static final long STARVED_MILLIS = 4 * NORMAL_MILLIS;
+    private static final long RECOVERED_MILLIS = 2 * NORMAL_MILLIS;
     private static final long MAX_MULTIPLIER = 8;
 
     /** The median of this many delays counts, so that one pause changes nothing. */
@@ -22,6 +28,7 @@ public final class SchedulingDelay {
 
     private final long[] delays = new long[WINDOW];
     private int next;
+    private boolean logged;
     private volatile long multiplier = 1;
 
     SchedulingDelay() {}
@@ -32,7 +39,17 @@ public final class SchedulingDelay {
         next = (next + 1) % WINDOW;
         long[] sorted = delays.clone();
         Arrays.sort(sorted);
-        multiplier = Math.min(Math.max(sorted[WINDOW / 2] / NORMAL_MILLIS, 1), MAX_MULTIPLIER);
+        long median = sorted[WINDOW / 2];
+        // Backing off lowers the delay, so the threshold for recovery is lower too.
+        boolean starved = median >= (isStarved() ? RECOVERED_MILLIS : STARVED_MILLIS);
+        if (starved && !isStarved()) {
+            LOGGER.log(
+                    logged ? Level.DEBUG : Level.INFO,
+                    "Starved of CPU: timers fire {0} ms late. Failover is slower while this lasts",
+                    median);
+            logged = true;
+        }
+        multiplier = starved ? Math.min(median / NORMAL_MILLIS, MAX_MULTIPLIER) : 1;
     }
 
     public boolean isStarved() {

@@ -20,8 +20,9 @@ class SchedulingDelayTest {
 
     @Test
     void extendsTimeoutsWithinBoundsUntilTimersArePunctualAgain() {
-        assertEquals(3_000, timeoutAfter(30, 30, 30, 30, 30));
+        assertEquals(1_000, timeoutAfter(30, 30, 30, 30, 30));
         assertEquals(8_000, timeoutAfter(900, 900, 900, 900, 900));
+        assertEquals(3_000, timeoutAfter(30, 30, 30, 30, 30));
         assertEquals(1_000, timeoutAfter(0, 0, 0, 0, 0));
     }
 }
