@@ -592,9 +592,14 @@ public final class FabricCluster implements AutoCloseable {
         return ready ? "revision %s, digest %.12s".formatted(status.path("revision"), digest) : "";
     }
 
-    /** Waits until all running nodes can ping each other. The timeout is 90 s plus 3 s per node. */
+    /** Waits until all running nodes can ping each other. Among 100 nodes on two CPUs, this takes several minutes. */
     public MeshReachability awaitMesh() {
-        return MeshReachability.await(runningNodes(), TIMEOUT.plusSeconds(3L * nodes.size()));
+        return awaitMesh(runningNodes());
+    }
+
+    /** Waits until these nodes can ping each other. The timeout is 90 s plus 0.1 s per directed pair. */
+    public MeshReachability awaitMesh(List<FabricNode> group) {
+        return MeshReachability.await(group, TIMEOUT.plusMillis(100L * group.size() * group.size()));
     }
 
     /** Returns the directory that contains the node logs. Container logs are written only by {@link #close}. */
