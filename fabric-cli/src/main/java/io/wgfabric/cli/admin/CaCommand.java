@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 public final class CaCommand {
     @Command(
             name = "export",
-            description = "Print the CA certificate as PEM, so that curl, Prometheus and browsers can verify"
+            description = "Print the CA certificate as PEM, so that curl and Prometheus can verify"
                     + " the managers. Export it again after 'fabric key rotate ca'.",
             footer = "  fabric ca export > ca.pem")
     static final class ExportCommand extends AbstractApiCommand {
