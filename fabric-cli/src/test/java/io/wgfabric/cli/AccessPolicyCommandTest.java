@@ -121,7 +121,8 @@ class AccessPolicyCommandTest extends ClusterTestBase {
         String unknownFieldError =
                 run(2, "policy", "set", writePolicy("rules: [{from: [web], to: ['*'], port: [tcp/22]}]"));
         assertTrue(unknownFieldError.contains("port"), unknownFieldError);
-        assertTrue(run(2, "policy", "set", writePolicy("rules: [")).contains("policy.yaml, line 1"));
+        assertTrue(run(2, "policy", "set", writePolicy("rules: ["))
+                .contains("policy.yaml, line 1: while parsing a flow node: expected"));
 
         assertTrue(run(0, "policy", "revert", "0").startsWith("Removed the policy"));
         assertTrue(run(0, "policy", "revert").startsWith("Restored policy version 2:"));

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.rest.routing;
 
 import io.wgfabric.core.codec.Json;
+import java.util.stream.Collectors;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.exc.StreamReadException;
@@ -37,7 +38,12 @@ public final class StrictYamlParser {
         } catch (JacksonException e) {
             String line =
                     e.getLocation() == null ? "" : ", line " + e.getLocation().getLineNr();
-            throw new IllegalArgumentException(source + line + ": " + e.getOriginalMessage(), e);
+            // The indented lines repeat the position and quote the document, which may contain a secret.
+            String reason = e.getOriginalMessage()
+                    .lines()
+                    .filter(part -> !part.isEmpty() && !part.startsWith(" "))
+                    .collect(Collectors.joining(": "));
+            throw new IllegalArgumentException(source + line + ": " + reason, e);
         }
     }
 
