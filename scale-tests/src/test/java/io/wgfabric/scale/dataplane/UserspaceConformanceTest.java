@@ -84,7 +84,7 @@ final class UserspaceConformanceTest extends NamespaceTestBase {
             s/^update_only/unknown/ | '' | does not support update_only
             /^update_only/d | '' | does not support update_only
             '' | s/_sec=[1-9].*/_sec=1/ | does not report the time of the last handshake
-            /^public_key/h; /^update_only/{s/$/\\nremove=true/; G; s/$/\\nupdate_only=true/} | '' | drops the session
+            s/^persistent_keepalive_interval=0/remove=true/ | '' | drops the session
             """)
     void rejectsJoin(String requests, String responses, String defect) {
         setFilters(requests, responses);
