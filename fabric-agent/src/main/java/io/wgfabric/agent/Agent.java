@@ -2,6 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.host.HostNetwork;
 import io.wgfabric.agent.metrics.MetricsFileWriter;
 import io.wgfabric.agent.system.AgentClock;
 import io.wgfabric.agent.system.NetworkConfigException;
@@ -52,7 +53,7 @@ public final class Agent implements AutoCloseable {
     private final NetmapReceiver receiver;
     private final StatusReporter reporter;
     private final ReconcileLoop loop;
-    private final ReconcileLoop.Host host;
+    private final HostNetwork host;
     private final ScheduledExecutorService executor =
             Executors.newSingleThreadScheduledExecutor(task -> daemonThread(task, "fabric-reporter"));
     private final CountDownLatch terminated = new CountDownLatch(1);
@@ -61,12 +62,7 @@ public final class Agent implements AutoCloseable {
     private volatile @Nullable MetricsFileWriter metrics;
 
     /** Assembles an agent without starting any thread. */
-    Agent(
-            LocalNodeStore store,
-            List<String> managers,
-            WireGuardBackend tunnel,
-            ReconcileLoop.Host host,
-            AgentClock clock)
+    Agent(LocalNodeStore store, List<String> managers, WireGuardBackend tunnel, HostNetwork host, AgentClock clock)
             throws IOException {
         this.store = store;
         this.tunnel = tunnel;
@@ -87,7 +83,7 @@ public final class Agent implements AutoCloseable {
         var paths = new PathCoordinator(node, store.hostSettings(), client, host, scheduler, localManager);
         var endpoints = new EndpointPublisher(
                 store.identityStore(), client, networks, routing, paths::reflexiveEndpoints, clock);
-        receiver = new NetmapReceiver(node, netmaps, client, renewer, scheduler::wake);
+        receiver = new NetmapReceiver(identity, netmaps, client, renewer, scheduler::wake);
         reporter = new StatusReporter(
                 node,
                 tunnel::description,
@@ -103,7 +99,7 @@ public final class Agent implements AutoCloseable {
         loop = new ReconcileLoop(
                 store, identity, client, receiver, reporter, rotator, tunnel, host, gateway, networks, routing, paths,
                 scheduler, executor, clock);
-        receiver.setProbeListener(new ProbeRunner(client, receiver, reporter, loop)::start);
+        receiver.setProbeListener(new ProbeRunner(client, receiver, reporter, loop, host)::start);
     }
 
     /**
@@ -131,6 +127,13 @@ public final class Agent implements AutoCloseable {
     public static Agent start(LocalNodeStore store, List<String> preferredManagers, WireGuardBackend tunnel)
             throws IOException {
         var host = new HostConfigurator(store.hostSettings(), store.identity(), preferredManagers);
+        return start(store, preferredManagers, tunnel, host);
+    }
+
+    /** Starts the agent on a network stack other than the operating system's. */
+    public static Agent start(
+            LocalNodeStore store, List<String> preferredManagers, WireGuardBackend tunnel, HostNetwork host)
+            throws IOException {
         Agent agent = new Agent(store, preferredManagers, tunnel, host, AgentClock.SYSTEM);
         agent.restoreNetmap(preferredManagers);
         agent.loop.watchForChanges();
@@ -157,6 +160,16 @@ public final class Agent implements AutoCloseable {
 
     public IdentityStore.Identity identity() {
         return identity;
+    }
+
+    /** Returns the latest verified netmap. Empty until the node is approved. */
+    public Optional<Netmap> netmap() {
+        return Optional.ofNullable(receiver.netmap());
+    }
+
+    /** Returns why this node cannot pass traffic. Empty if it can, even without managers. */
+    public Optional<String> trafficProblem() {
+        return Optional.ofNullable(loop.trafficProblem());
     }
 
     /** Blocks until the node is removed from the cluster. Returns the reason, or empty if the agent is closed first. */

@@ -29,7 +29,7 @@ public final class ExitNodeSelector {
      */
     public static Member select(LocalNodeStore store, String nameOrId) throws IOException {
         IdentityStore.Identity identity = store.identity();
-        if (identity.role() == NodeRole.MGMT || identity.interfaceName() == null) {
+        if (identity.role() == NodeRole.MGMT) {
             throw new IOException("a manager cannot use an exit node because it must"
                     + " respond to requests over the underlay network");
         }

@@ -12,8 +12,12 @@ import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.firewall.PacketFilterConfigFactory;
 import io.wgfabric.agent.firewall.PacketFilterStatus;
 import io.wgfabric.agent.firewall.PortSharingRules;
+import io.wgfabric.agent.host.HostNetwork;
+import io.wgfabric.agent.host.PortSharing;
+import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.core.netmap.Netmap;
@@ -33,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * Configures the host's packet filter, IP forwarding, DNS and third-party firewalls for overlay traffic. Confined to
  * the reconcile thread.
  */
-final class HostConfigurator implements ReconcileLoop.Host {
+final class HostConfigurator implements HostNetwork {
     private static final Logger LOGGER = System.getLogger(HostConfigurator.class.getName());
 
     private final HostSettingsStore settings;
@@ -141,8 +145,13 @@ final class HostConfigurator implements ReconcileLoop.Host {
     }
 
     @Override
-    public boolean canSharePorts() {
-        return portSharing != null && PortSharingRules.isSupported();
+    public PortSharing portSharing() {
+        return portSharing != null && PortSharingRules.isSupported() ? PortSharing.TRANSLATED : PortSharing.NONE;
+    }
+
+    @Override
+    public boolean ping(Address address) {
+        return PingProber.isAnswered(address);
     }
 
     @Override

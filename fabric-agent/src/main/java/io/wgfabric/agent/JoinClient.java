@@ -54,7 +54,7 @@ public final class JoinClient {
     /**
      * The options for joining a cluster.
      *
-     * @param interfaceName the main WireGuard interface, or null for a manager that is not part of the mesh
+     * @param interfaceName the main WireGuard interface, or null for a userspace peer or a manager without a tunnel
      * @param sparePort the UDP port of the standby interface used during key rotation
      * @param advertise the address at which other nodes reach this node, or null to detect it
      * @param services the service addresses of a joining manager, or null for a peer

@@ -10,6 +10,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.core.wire.ProbeMessages.ProbeInstruction;
 import java.io.IOException;
@@ -26,6 +27,7 @@ final class NetmapReceiver implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(NetmapReceiver.class.getName());
 
     private final NodeId node;
+    private final IdentityStore.Identity identity;
     private final VerifiedNetmapStore netmapStore;
     private final ControlPlaneClient client;
     private final CertificateRenewer renewer;
@@ -41,12 +43,13 @@ final class NetmapReceiver implements AutoCloseable {
 
     /** @param onChange called when the netmap changes, or the node is quarantined or removed */
     NetmapReceiver(
-            NodeId node,
+            IdentityStore.Identity identity,
             VerifiedNetmapStore netmapStore,
             ControlPlaneClient client,
             CertificateRenewer renewer,
             Runnable onChange) {
-        this.node = node;
+        this.identity = identity;
+        node = identity.node();
         this.netmapStore = netmapStore;
         this.client = client;
         this.renewer = renewer;
@@ -67,7 +70,7 @@ final class NetmapReceiver implements AutoCloseable {
             Set<String> managers = new LinkedHashSet<>(preferredManagers);
             managers.addAll(restored.managerApis());
             client.setManagers(List.copyOf(managers));
-            client.setOverlayAddresses(restored.managerOverlayApis());
+            client.setOverlayAddresses(NodeClientFactory.overlayApis(identity, restored));
         } catch (CryptoException e) {
             LOGGER.log(Level.ERROR, "Ignoring the stored netmap and waiting for a manager: {0}", e.getMessage());
         }
@@ -151,7 +154,7 @@ final class NetmapReceiver implements AutoCloseable {
         }
         quarantineReason = null;
         client.setManagers(received.managerApis());
-        client.setOverlayAddresses(received.managerOverlayApis());
+        client.setOverlayAddresses(NodeClientFactory.overlayApis(identity, received));
         onChange.run();
     }
 

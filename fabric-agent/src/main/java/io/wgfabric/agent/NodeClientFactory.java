@@ -31,7 +31,7 @@ public final class NodeClientFactory {
             SignedNetmap stored = store.netmapFile().read().orElse(SignedNetmap.of(""));
             Netmap netmap = LocalNodeStatus.verify(store, identity, stored);
             client.setManagers(netmap.managerApis());
-            client.setOverlayAddresses(netmap.managerOverlayApis());
+            client.setOverlayAddresses(overlayApis(identity, netmap));
         } catch (CryptoException e) {
             // Keep the managers recorded at join time.
         }
@@ -45,6 +45,11 @@ public final class NodeClientFactory {
         ProxySettings proxies = ProxySettings.forRole(store.identity().role());
         return new ControlPlaneClient(
                 new HttpClientPool(() -> TlsContexts.context(keyManager, trust), proxies), managers, null);
+    }
+
+    /** Returns the managers' overlay addresses, unless the operating system has no route to them. */
+    static List<String> overlayApis(IdentityStore.Identity identity, Netmap netmap) {
+        return identity.runsInUserspace() ? List.of() : netmap.managerOverlayApis();
     }
 
     /** Returns a TLS context that presents the node's current certificate and trusts the cluster's managers. */

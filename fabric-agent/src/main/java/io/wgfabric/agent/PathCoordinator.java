@@ -1,12 +1,14 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.host.HostNetwork;
+import io.wgfabric.agent.host.PortSharing;
 import io.wgfabric.agent.paths.PathReport;
 import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PeerConnectionManager;
-import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.relay.RelayStatus;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.wire.HeartbeatResponse;
@@ -33,7 +35,7 @@ final class PathCoordinator implements PeerConnectionManager.Listener {
     private final NodeId self;
     private final HostSettingsStore settings;
     private final ControlPlaneClient client;
-    private final ReconcileLoop.Host host;
+    private final HostNetwork host;
     private final ReconcileScheduler scheduler;
     private final PathSelector selector;
     private final Set<NodeId> changed = ConcurrentHashMap.newKeySet();
@@ -56,7 +58,7 @@ final class PathCoordinator implements PeerConnectionManager.Listener {
             NodeId self,
             HostSettingsStore settings,
             ControlPlaneClient client,
-            ReconcileLoop.Host host,
+            HostNetwork host,
             ReconcileScheduler scheduler,
             @Nullable String localManager) {
         this.self = self;
@@ -65,13 +67,10 @@ final class PathCoordinator implements PeerConnectionManager.Listener {
         this.host = host;
         this.scheduler = scheduler;
         // A node that awaits approval has no pass yet. Its peers must not take it for an older agent.
-        onDemand = host.canSharePorts();
+        onDemand = host.portSharing() != PortSharing.NONE;
         stored = settings.pathReport().orElse(null);
         selector = new PathSelector(
-                stored == null ? PathReport.INITIAL : stored,
-                localManager,
-                PingProber::isAnswered,
-                () -> fullPass.run());
+                stored == null ? PathReport.INITIAL : stored, localManager, host::ping, () -> fullPass.run());
     }
 
     /** Sets the action that requests a full reconcile pass. */
@@ -95,7 +94,8 @@ final class PathCoordinator implements PeerConnectionManager.Listener {
             var unused = selector.setStaticPeers(null);
         }
         isFirstPass = false;
-        if (!host.canSharePorts()) {
+        PortSharing sharing = host.portSharing();
+        if (sharing == PortSharing.NONE) {
             return;
         }
         PeerConnectionManager manager = connections;
@@ -107,7 +107,7 @@ final class PathCoordinator implements PeerConnectionManager.Listener {
             manager = null;
         }
         if (manager == null) {
-            manager = PeerConnectionManager.start(self, input.self().endpoints(), client, this);
+            manager = PeerConnectionManager.start(self, input.self().endpoints(), sharing, client, this);
             connections = manager;
         }
         String error = host.sharePorts(manager.sharedPorts());
@@ -184,6 +184,11 @@ final class PathCoordinator implements PeerConnectionManager.Listener {
         if (manager != null) {
             action.accept(manager);
         }
+    }
+
+    /** Pings a node through its tunnel. Thread-safe. */
+    boolean ping(Address address) {
+        return host.ping(address);
     }
 
     /** Returns whether this node connects on demand. Thread-safe. */

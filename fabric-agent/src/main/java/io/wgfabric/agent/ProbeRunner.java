@@ -2,6 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.agent.host.HostNetwork;
 import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.TunnelPath;
@@ -32,13 +33,20 @@ final class ProbeRunner {
     private final NetmapReceiver receiver;
     private final StatusReporter reporter;
     private final ReconcileLoop loop;
+    private final HostNetwork host;
     private final Set<Long> running = ConcurrentHashMap.newKeySet();
 
-    ProbeRunner(ControlPlaneClient client, NetmapReceiver receiver, StatusReporter reporter, ReconcileLoop loop) {
+    ProbeRunner(
+            ControlPlaneClient client,
+            NetmapReceiver receiver,
+            StatusReporter reporter,
+            ReconcileLoop loop,
+            HostNetwork host) {
         this.client = client;
         this.receiver = receiver;
         this.reporter = reporter;
         this.loop = loop;
+        this.host = host;
     }
 
     /** Starts a probe unless it is running. Instructions are not signed, so only overlay addresses are pinged. */
@@ -52,8 +60,7 @@ final class ProbeRunner {
 
     private void run(ProbeInstruction probe) {
         try {
-            boolean answered =
-                    IntStream.range(0, PingProber.ATTEMPTS).anyMatch(attempt -> PingProber.isAnswered(probe.address()));
+            boolean answered = IntStream.range(0, PingProber.ATTEMPTS).anyMatch(attempt -> host.ping(probe.address()));
             var result = new ProbeResult(probe.id(), answered, readPath(probe.peer(), answered ? PATH_READS : 1));
             client.call("POST", "/v1/probe-results", result, String.class, RESPONSE_TIMEOUT);
         } catch (ControlPlaneException e) {

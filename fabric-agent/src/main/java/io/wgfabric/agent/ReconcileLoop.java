@@ -3,10 +3,10 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.ChangedPeerTracker.PeerSubset;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.dns.DnsConfigurator;
-import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.agent.firewall.PacketFilterStatus;
 import io.wgfabric.agent.heartbeat.HealthFile;
 import io.wgfabric.agent.heartbeat.ReconcileStatus;
+import io.wgfabric.agent.host.HostNetwork;
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.paths.PathReport;
 import io.wgfabric.agent.paths.PathSelector;
@@ -39,7 +39,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
@@ -56,42 +55,6 @@ import org.jspecify.annotations.Nullable;
 final class ReconcileLoop {
     private static final Logger LOGGER = System.getLogger(ReconcileLoop.class.getName());
 
-    /** Configures the host's packet filter, forwarding and DNS for the WireGuard interfaces. */
-    interface Host {
-        /** Sets the listener that runs when the firewall changes. */
-        void onChange(Runnable listener);
-
-        /** Rereads the host's interfaces and settings, on which the other methods depend. */
-        void observe();
-
-        /** Isolates the overlay and enforces the access policy. */
-        PacketFilterStatus applyPacketFilter(Netmap netmap, Member self) throws IOException;
-
-        /** Returns the number of packets that the packet filter has dropped. Thread-safe. */
-        Map<DropReason, Long> droppedPackets();
-
-        /** Returns whether this host has the means for {@link #sharePorts}. */
-        boolean canSharePorts();
-
-        /** Shares each WireGuard port with the agent's port that it maps to. Returns the error, or an empty string. */
-        String sharePorts(Map<Integer, Integer> ports);
-
-        /** Prevents overlay traffic from leaving through non-WireGuard interfaces. */
-        void applyLeakGuard(RouteConfig routeConfig);
-
-        /** @param hostInterfaces whether the interfaces exist on this host, as opposed to inside the application */
-        void reconcile(Netmap netmap, Member self, boolean hostInterfaces) throws IOException;
-
-        /** Updates only the node names in DNS. Used when nothing else on the host needs to change. */
-        void updateNames(Netmap netmap);
-
-        /** Removes all host configuration after the node has been removed from the cluster. */
-        void clear();
-
-        /** Stops the firewall monitor and the DNS server. The firewall rules stay in place. */
-        void release();
-    }
-
     /** The input of one reconcile pass. It covers the peers in {@code subset}, or all peers if that is null. */
     private record Pass(
             Netmap netmap, Member self, @Nullable PeerSubset subset, ObservedWireGuardState actual, Instant now) {
@@ -107,7 +70,7 @@ final class ReconcileLoop {
     private final StatusReporter reporter;
     private final KeyRotator rotator;
     private final WireGuardBackend tunnel;
-    private final Host host;
+    private final HostNetwork host;
     private final AgentlessDeviceGateway gateway;
     private final LocalNetworkMonitor networks;
     private final RouteConfigFactory routing;
@@ -122,10 +85,10 @@ final class ReconcileLoop {
     private final RoamingDetector roaming = new RoamingDetector();
     private final Optional<HealthFile> healthFile = HealthFile.fromEnvironment();
 
-    private String lastRoutingError = "";
+    private volatile String lastRoutingError = "";
 
     /** Why the last pass did not leave a configured tunnel; null if it did. */
-    private @Nullable String passFailure = "the tunnel has not been configured yet";
+    private volatile @Nullable String passFailure = "the tunnel has not been configured yet";
 
     /** Whether the last full pass, which alone updates the tunnel reports, found all paths idle. */
     private boolean reportedIdle;
@@ -143,7 +106,7 @@ final class ReconcileLoop {
             StatusReporter reporter,
             KeyRotator rotator,
             WireGuardBackend tunnel,
-            Host host,
+            HostNetwork host,
             AgentlessDeviceGateway gateway,
             LocalNetworkMonitor networks,
             RouteConfigFactory routing,
@@ -196,7 +159,7 @@ final class ReconcileLoop {
         return snapshot;
     }
 
-    /** Returns why this node cannot pass traffic, or null if it can. Unreachable managers are not a reason. */
+    /** Returns why this node cannot pass traffic, or null if it can. Unreachable managers are not a reason. Thread-safe. */
     @Nullable String trafficProblem() {
         if (passFailure != null) {
             return passFailure;

@@ -41,6 +41,7 @@ final class RouteConfigFactory {
 
     private final LocalNodeStore store;
     private final ProxySettings proxies;
+    private final boolean userspace;
     private final Map<String, Set<Endpoint>> resolved = new ConcurrentHashMap<>();
 
     private @Nullable NodeId exitNode;
@@ -54,6 +55,7 @@ final class RouteConfigFactory {
     RouteConfigFactory(LocalNodeStore store) throws IOException {
         this.store = store;
         proxies = ProxySettings.forRole(store.identity().role());
+        userspace = store.identity().runsInUserspace();
     }
 
     /** Returns the exit node to use, or null for none. Keeps the previous value if the setting cannot be read. */
@@ -126,7 +128,7 @@ final class RouteConfigFactory {
         if (exitNode == null) {
             return RouteConfig.ExitDns.NONE;
         }
-        if (!NftablesFirewall.isInstalled()) {
+        if (!userspace && !NftablesFirewall.isInstalled()) {
             warnOnce("DNS queries to local servers bypass the exit node; install the package nftables");
             return RouteConfig.ExitDns.NONE;
         }

@@ -7,7 +7,6 @@ import io.wgfabric.agent.heartbeat.DataPlaneHealth;
 import io.wgfabric.agent.heartbeat.IdleHeartbeatSuppressor;
 import io.wgfabric.agent.heartbeat.ReconcileStatus;
 import io.wgfabric.agent.metrics.PeerStatusSampler;
-import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.routing.SubnetReachabilityChecker;
 import io.wgfabric.agent.system.SchedulingDelay;
 import io.wgfabric.api.CommandRejection.Reason;
@@ -167,7 +166,7 @@ final class StatusReporter {
         return peers.isEmpty()
                 || peers.stream()
                         .limit(MAX_ISOLATION_PINGS)
-                        .anyMatch(peer -> PingProber.isAnswered(peer.addresses().get(0)));
+                        .anyMatch(peer -> paths.ping(peer.addresses().get(0)));
     }
 
     ReconcileStatus status() {

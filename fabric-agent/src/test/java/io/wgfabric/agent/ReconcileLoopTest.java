@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.firewall.DropReason;
 import io.wgfabric.agent.firewall.PacketFilterStatus;
+import io.wgfabric.agent.host.HostNetwork;
+import io.wgfabric.agent.host.PortSharing;
 import io.wgfabric.agent.system.AgentClock;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.wireguard.FakeWireGuardBackend;
@@ -21,6 +23,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -197,7 +200,7 @@ class ReconcileLoopTest {
     }
 
     /** A fake WireGuard backend and host. Records the changes to both in one list. */
-    private final class FakeSystem implements WireGuardBackend, ReconcileLoop.Host {
+    private final class FakeSystem implements WireGuardBackend, HostNetwork {
         @Override
         public ObservedWireGuardState read() {
             return wireGuard.read();
@@ -234,7 +237,12 @@ class ReconcileLoopTest {
         }
 
         @Override
-        public boolean canSharePorts() {
+        public PortSharing portSharing() {
+            return PortSharing.NONE;
+        }
+
+        @Override
+        public boolean ping(Address address) {
             return false;
         }
 

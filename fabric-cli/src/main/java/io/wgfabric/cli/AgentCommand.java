@@ -4,13 +4,13 @@ import static java.util.stream.Collectors.joining;
 
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.LocalNodeStore;
+import io.wgfabric.agent.system.DefaultNodeName;
 import io.wgfabric.agent.system.WireGuardPorts;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
 import io.wgfabric.cli.logging.ConsoleLogging;
-import io.wgfabric.cli.support.DefaultNodeName;
 import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.core.storage.IdentityStore;

@@ -1,9 +1,9 @@
 package io.wgfabric.cli;
 
+import io.wgfabric.agent.system.DefaultNodeName;
 import io.wgfabric.agent.system.WireGuardPorts;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.cli.support.DefaultNodeName;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;

@@ -27,7 +27,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes and parses UAPI, the configuration protocol of userspace WireGuard (wireguard.com/xplatform). */
-final class UapiCodec implements WireGuardChange.PeerVisitor {
+public final class UapiCodec implements WireGuardChange.PeerVisitor {
     private static final HexFormat HEX = HexFormat.of();
     private static final byte[] PRIVATE_KEY = ascii("private_key=");
     private static final byte[] PEER = ascii("\npublic_key=");
@@ -43,13 +43,15 @@ final class UapiCodec implements WireGuardChange.PeerVisitor {
 
     private final SecretBuffer request = new SecretBuffer(MAX_BYTES).append("set=1\n");
 
-    static byte[] encodePeerChanges(List<WireGuardChange.PeerChange> changes) {
+    private UapiCodec() {}
+
+    public static byte[] encodePeerChanges(List<WireGuardChange.PeerChange> changes) {
         UapiCodec codec = new UapiCodec();
         changes.forEach(change -> change.accept(codec));
         return codec.request.append("\n").drainOrThrow();
     }
 
-    static byte[] encodeListenPort(int port) {
+    public static byte[] encodeListenPort(int port) {
         return ascii("set=1\nlisten_port=" + port + "\n\n");
     }
 
@@ -57,7 +59,7 @@ final class UapiCodec implements WireGuardChange.PeerVisitor {
      * Returns the request that sets a private key and replaces all peers. The old peers are removed first, so an
      * interrupted transaction leaves either the old key or no peer with a stale handshake.
      */
-    static byte[] encodeReset(PrivateKey key, List<PeerConfig> peers) {
+    public static byte[] encodeReset(PrivateKey key, List<PeerConfig> peers) {
         UapiCodec codec = new UapiCodec();
         codec.appendLine("replace_peers", true);
         codec.request.append("private_key=").appendAndWipe(key.secretHex()).append("\n");
@@ -166,7 +168,7 @@ final class UapiCodec implements WireGuardChange.PeerVisitor {
      *
      * @param derivePublicKey derives the public key from the private key bytes, which it must not retain
      */
-    static WireGuardState parse(byte[] response, Function<byte[], PublicKey> derivePublicKey) {
+    public static WireGuardState parse(byte[] response, Function<byte[], PublicKey> derivePublicKey) {
         PublicKey publicKey = extractPublicKey(response, derivePublicKey);
         List<PresharedKey> psks = extractPresharedKeys(response);
         int port = 0;

@@ -6,4 +6,4 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The public key, listen port (0 if none) and peers that WireGuard reports for an interface. */
-record WireGuardState(@Nullable PublicKey publicKey, int listenPort, Map<PublicKey, ObservedPeerState> peers) {}
+public record WireGuardState(@Nullable PublicKey publicKey, int listenPort, Map<PublicKey, ObservedPeerState> peers) {}

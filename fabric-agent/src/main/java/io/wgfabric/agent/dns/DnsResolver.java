@@ -7,7 +7,6 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +36,7 @@ import org.xbill.DNS.Type;
 
 /**
  * Resolves the DNS queries (RFC 1035 section 4) of a {@link DnsClient} from the netmap, a hub or upstream servers.
- * Thread-safe and non-blocking.
+ * Thread-safe, and non-blocking if its transport is.
  */
 final class DnsResolver {
     private static final byte[] NO_RESPONSE = {};
@@ -55,6 +55,13 @@ final class DnsResolver {
     /** A question for a hub, on behalf of a host behind this node or, if that is null, of the node itself. */
     private record HubQuery(Record question, @Nullable Address host) {}
 
+    /** Sends a query to one server. */
+    interface Transport {
+        CompletionStage<Message> send(Message query, Endpoint server, Duration timeout);
+    }
+
+    private final Transport transport;
+
     // Other clients must not be able to exhaust this host's own limit.
     private final Semaphore hostQueries = new Semaphore(MAX_IN_FLIGHT);
     private final Semaphore otherQueries = new Semaphore(MAX_IN_FLIGHT);
@@ -67,6 +74,19 @@ final class DnsResolver {
 
     /** The server that failed most recently, which is tried last. */
     private volatile @Nullable Endpoint lastFailed;
+
+    DnsResolver(Transport transport) {
+        this.transport = transport;
+    }
+
+    /** Creates a resolver that uses the operating system's network. */
+    DnsResolver() {
+        this((query, server, timeout) -> {
+            SimpleResolver client = new SimpleResolver(server.toSocketAddress());
+            client.setTimeout(timeout);
+            return client.sendAsync(query, Runnable::run);
+        });
+    }
 
     /** Returns the DNS zone for a netmap. It is built lazily, so a netmap change costs nothing until the next query. */
     @SuppressWarnings("ReferenceEquality")
@@ -253,13 +273,10 @@ final class DnsResolver {
         List<Endpoint> ordered = new ArrayList<>(servers);
         ordered.sort(Comparator.comparing(endpoint -> endpoint.equals(last)));
         for (Endpoint server : ordered) {
-            SimpleResolver client =
-                    new SimpleResolver(new InetSocketAddress(server.address().toInetAddress(), server.port()));
-            client.setTimeout(timeout);
             response = response.thenCompose(
                     previous -> previous.getRcode() != Rcode.SERVFAIL && previous.getRcode() != Rcode.REFUSED
                             ? completedFuture(previous)
-                            : client.sendAsync(query, Runnable::run).exceptionally(e -> {
+                            : transport.send(query, server, timeout).exceptionally(e -> {
                                 lastFailed = server;
                                 return previous;
                             }));

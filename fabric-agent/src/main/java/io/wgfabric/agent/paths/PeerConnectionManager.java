@@ -3,6 +3,7 @@ package io.wgfabric.agent.paths;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.host.PortSharing;
 import io.wgfabric.agent.nat.StunMessage;
 import io.wgfabric.agent.relay.RelayAddress;
 import io.wgfabric.agent.relay.RelayClient;
@@ -92,6 +93,7 @@ public final class PeerConnectionManager implements AutoCloseable {
 
     private final NodeId self;
     private final Listener listener;
+    private final PortSharing sharing;
     private final UdpEventLoop loop;
     private final Set<Integer> reservedPorts;
     private final Map<InterfaceSlot, Slot> slots = new EnumMap<>(InterfaceSlot.class);
@@ -113,17 +115,25 @@ public final class PeerConnectionManager implements AutoCloseable {
     private record Slot(InterfaceSlot id, InetSocketAddress wireGuard, SharedPort port, Map<Long, Peer> peers) {}
 
     private PeerConnectionManager(
-            NodeId self, NodeEndpoints ports, ControlPlaneClient client, Listener listener, UdpEventLoop loop)
+            NodeId self,
+            NodeEndpoints ports,
+            PortSharing sharing,
+            ControlPlaneClient client,
+            Listener listener,
+            UdpEventLoop loop)
             throws IOException {
         this.self = self;
         this.listener = listener;
         this.loop = loop;
+        this.sharing = sharing;
         reservedPorts = Set.of(ports.mainPort(), ports.sparePort());
         for (InterfaceSlot id : InterfaceSlot.values()) {
-            var port = new SharedPort(
-                    loop, reservedPorts, (socket, datagram, sender) -> onDatagram(id, socket, datagram, sender));
-            slots.put(
-                    id, new Slot(id, new Endpoint(LOOPBACK, ports.port(id)).toSocketAddress(), port, new HashMap<>()));
+            InetSocketAddress wireGuard = new Endpoint(LOOPBACK, ports.port(id)).toSocketAddress();
+            UdpSocket.Receiver receiver = (socket, datagram, sender) -> onDatagram(id, socket, datagram, sender);
+            UdpSocket socket = sharing == PortSharing.FORWARDED
+                    ? UdpSocket.through(loop, wireGuard, receiver)
+                    : SharedPort.bind(loop, null, 0, reservedPorts, receiver);
+            slots.put(id, new Slot(id, wireGuard, new SharedPort(loop, socket, receiver), new HashMap<>()));
         }
         relays = new RelayClient(self, loop, slot(InterfaceSlot.MAIN).port().wildcard(), client, new RelayListener());
         announcements = loop.newTimer(this::announceWithoutRelays);
@@ -131,16 +141,17 @@ public final class PeerConnectionManager implements AutoCloseable {
     }
 
     /**
-     * Opens the sockets. They are useful only once the firewall shares WireGuard's ports with them.
+     * Opens the sockets. They are useful only once the host shares WireGuard's ports with them.
      *
      * @param ports this node's WireGuard ports
      */
     public static PeerConnectionManager start(
-            NodeId self, NodeEndpoints ports, ControlPlaneClient client, Listener listener) throws IOException {
+            NodeId self, NodeEndpoints ports, PortSharing sharing, ControlPlaneClient client, Listener listener)
+            throws IOException {
         UdpEventLoop loop = new UdpEventLoop("fabric-paths");
         boolean started = false;
         try {
-            var manager = loop.call(() -> new PeerConnectionManager(self, ports, client, listener, loop));
+            var manager = loop.call(() -> new PeerConnectionManager(self, ports, sharing, client, listener, loop));
             started = true;
             return manager;
         } finally {
@@ -269,6 +280,18 @@ public final class PeerConnectionManager implements AutoCloseable {
         loop.close();
     }
 
+    private UdpSocket bindProxy(UdpSocket.Receiver receiver) throws IOException {
+        if (sharing == PortSharing.FORWARDED) {
+            // A userspace peer also runs on macOS, which has only one loopback address.
+            return UdpSocket.bind(loop, new InetSocketAddress(LOOPBACK.toInetAddress(), 0), receiver);
+        }
+        Address address = nextProxyAddress;
+        nextProxyAddress = address.next().isLoopback() ? address.next() : FIRST_PROXY_ADDRESS;
+        UdpSocket proxy = SharedPort.bind(loop, address.toInetAddress(), proxyPort, reservedPorts, receiver);
+        proxyPort = proxy.port();
+        return proxy;
+    }
+
     private Slot slot(InterfaceSlot id) {
         return Objects.requireNonNull(slots.get(id));
     }
@@ -352,11 +375,8 @@ public final class PeerConnectionManager implements AutoCloseable {
             this.bits = bits;
             connection = new PeerConnection(self, node, config, this, holdBudget);
             timer = loop.newTimer(connection::onTimer);
-            Address address = nextProxyAddress;
-            nextProxyAddress = address.next().isLoopback() ? address.next() : FIRST_PROXY_ADDRESS;
-            proxy = SharedPort.bind(loop, address.toInetAddress(), proxyPort, reservedPorts, this::onProxyDatagram);
-            proxyPort = proxy.port();
-            proxyEndpoint = new Endpoint(address, proxyPort);
+            proxy = bindProxy(this::onProxyDatagram);
+            proxyEndpoint = Endpoint.of(proxy.localAddress());
         }
 
         Snapshot snapshot() {

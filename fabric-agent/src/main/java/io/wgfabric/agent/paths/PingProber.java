@@ -10,7 +10,7 @@ import java.time.Duration;
  * to the TCP echo port instead and treats a refused connection as a reply. Thread-safe.
  */
 public final class PingProber {
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    public static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     /** Three timeouts outlast the 5 s after which WireGuard repeats a lost handshake. */
     public static final int ATTEMPTS = 3;

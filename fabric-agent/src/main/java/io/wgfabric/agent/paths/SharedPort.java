@@ -15,7 +15,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agent's use of one WireGuard interface's UDP port. It is a socket on a port of its own, which the host's firewall
+ * The agent's use of one WireGuard interface's UDP port. It is a socket on a port of its own, which the host
  * presents to the network as WireGuard's. Checks thus test the very NAT mappings and firewall rules that WireGuard's
  * packets meet. Confined to the event loop.
  */
@@ -31,10 +31,10 @@ final class SharedPort {
     private final UdpSocket wildcard;
     private final Map<Address, UdpSocket> aliases = new HashMap<>();
 
-    SharedPort(UdpEventLoop loop, Set<Integer> reservedPorts, UdpSocket.Receiver receiver) throws IOException {
+    SharedPort(UdpEventLoop loop, UdpSocket wildcard, UdpSocket.Receiver receiver) {
         this.loop = loop;
         this.receiver = receiver;
-        wildcard = bind(loop, null, 0, reservedPorts, receiver);
+        this.wildcard = wildcard;
     }
 
     /**

@@ -57,6 +57,9 @@ public final class UdpSocket implements AutoCloseable {
     private @Nullable Batch batch;
     private boolean flushScheduled;
 
+    /** The socket that sends and receives on behalf of this one, if any. */
+    private @Nullable InetSocketAddress forwarder;
+
     /** Consecutive datagrams to one destination. All have the same size, except that the last may be shorter. */
     private record Batch(ByteBuf content, int datagramBytes, InetSocketAddress destination) {}
 
@@ -71,13 +74,37 @@ public final class UdpSocket implements AutoCloseable {
     }
 
     /**
+     * Opens a socket that reaches the network through another process. Each datagram between the two starts with the
+     * {@linkplain EndpointCodec remote endpoint}.
+     *
+     * @param forwarder a socket on the loopback interface
+     */
+    public static UdpSocket through(UdpEventLoop loop, InetSocketAddress forwarder, Receiver receiver)
+            throws IOException {
+        UdpSocket opened = bind(loop, new InetSocketAddress(forwarder.getAddress(), 0), (socket, datagram, sender) -> {
+            if (sender.equals(forwarder) && datagram.readableBytes() > EndpointCodec.BYTES) {
+                InetSocketAddress remote = EndpointCodec.decode(
+                        datagram.readSlice(EndpointCodec.BYTES).nioBuffer());
+                if (remote.getPort() != 0) {
+                    receiver.receive(socket, datagram.slice(), remote);
+                }
+            }
+        });
+        opened.forwarder = forwarder;
+        return opened;
+    }
+
+    /**
      * Opens a second socket on the port of this wildcard socket, for one address of the host. It receives the datagrams
      * for that address, so that responses can leave from it. The wildcard socket would send them from the host's
      * primary address, and the requester's NAT or firewall would drop them.
      *
-     * @return empty if the host does not have the address
+     * @return empty if the host does not have the address, or this socket has a forwarder
      */
     public Optional<UdpSocket> bindAlias(UdpEventLoop loop, Address address, Receiver receiver) {
+        if (forwarder != null) {
+            return Optional.empty();
+        }
         try {
             // Only processes of the same user can share a port this way.
             channel.config().setOption(reusePort(loop), true);
@@ -138,7 +165,11 @@ public final class UdpSocket implements AutoCloseable {
     }
 
     public int port() {
-        return ((InetSocketAddress) channel.localAddress()).getPort();
+        return localAddress().getPort();
+    }
+
+    public InetSocketAddress localAddress() {
+        return (InetSocketAddress) channel.localAddress();
     }
 
     public void send(InetSocketAddress destination, byte[] datagram) {
@@ -166,6 +197,16 @@ public final class UdpSocket implements AutoCloseable {
      * when the loop has handled its pending input, or dropped if the network cannot keep up.
      */
     public ByteBuf append(InetSocketAddress destination, int length) {
+        return forwarder == null
+                ? reserve(destination, length)
+                : reserve(destination, EndpointCodec.BYTES + length).writeBytes(EndpointCodec.encode(destination));
+    }
+
+    private InetSocketAddress nextHop(InetSocketAddress destination) {
+        return forwarder == null ? destination : forwarder;
+    }
+
+    private ByteBuf reserve(InetSocketAddress destination, int length) {
         Batch current = batch;
         if (current == null || !fits(current, destination, length)) {
             writeBatch();
@@ -212,8 +253,8 @@ public final class UdpSocket implements AutoCloseable {
         } else if (content.readableBytes() <= full.datagramBytes()) {
             write(content, full.destination());
         } else {
-            var segments =
-                    new SegmentedDatagramPacket(content.retainedDuplicate(), full.datagramBytes(), full.destination());
+            var segments = new SegmentedDatagramPacket(
+                    content.retainedDuplicate(), full.datagramBytes(), nextHop(full.destination()));
             var unused = channel.write(segments).addListener(result -> onBatchWritten(full, result.isSuccess()));
         }
     }
@@ -234,7 +275,7 @@ public final class UdpSocket implements AutoCloseable {
 
     /** A failure, such as an unreachable network, counts as packet loss. */
     private void write(ByteBuf datagram, InetSocketAddress destination) {
-        var unused = channel.write(new DatagramPacket(datagram, destination));
+        var unused = channel.write(new DatagramPacket(datagram, nextHop(destination)));
     }
 
     @Override

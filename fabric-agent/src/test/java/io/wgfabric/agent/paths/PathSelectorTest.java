@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.host.PortSharing;
 import io.wgfabric.agent.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
@@ -99,7 +100,8 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
     private void connectOnDemand(Member self) throws Exception {
         var client = new ControlPlaneClient(SSLContext.getDefault(), List.of("127.0.0.1:1"), null);
         if (connections == null) {
-            connections = PeerConnectionManager.start(self.id(), self.endpoints(), client, this);
+            connections =
+                    PeerConnectionManager.start(self.id(), self.endpoints(), PortSharing.TRANSLATED, client, this);
         }
         selector.setConnections(connections);
     }

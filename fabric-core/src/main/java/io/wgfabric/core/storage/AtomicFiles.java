@@ -10,6 +10,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes files atomically by writing a temporary file, syncing it, renaming it and syncing the directory. Files are
- * readable only by their owner, except those written by {@link #writePublic}.
+ * readable only by their owner, except those written by {@link #writePublic}. On Windows, they inherit the
+ * directory's access control list.
  */
 public final class AtomicFiles {
     private static final Set<PosixFilePermission> OWNER_DIRECTORY = PosixFilePermissions.fromString("rwx------");
@@ -35,7 +37,7 @@ public final class AtomicFiles {
     public static void createDirectory(Path directory) throws IOException {
         try {
             if (!Files.isDirectory(directory)) {
-                Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_DIRECTORY));
+                Files.createDirectories(directory, permissions(directory, OWNER_DIRECTORY));
             }
         } catch (IOException e) {
             throw withHint(directory, e);
@@ -56,19 +58,20 @@ public final class AtomicFiles {
         try {
             Files.deleteIfExists(tempFile);
             Set<StandardOpenOption> options = EnumSet.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-            try (var channel = FileChannel.open(tempFile, options, PosixFilePermissions.asFileAttribute(OWNER_FILE))) {
+            try (var channel = FileChannel.open(tempFile, options, permissions(file, OWNER_FILE))) {
                 ByteBuffer buffer = ByteBuffer.wrap(bytes);
                 while (buffer.hasRemaining()) {
                     channel.write(buffer);
                 }
-                if (ownerSource != null) {
+                if (ownerSource != null && isPosix(file)) {
                     copyOwner(ownerSource, tempFile);
                 }
                 channel.force(true);
             }
             Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
             Path directory = file.toAbsolutePath().getParent();
-            if (directory != null) {
+            // Windows cannot open a directory.
+            if (directory != null && isPosix(file)) {
                 try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
                     channel.force(true);
                 }
@@ -108,6 +111,16 @@ public final class AtomicFiles {
             Files.deleteIfExists(tempFile);
             throw e;
         }
+    }
+
+    static FileAttribute<?>[] permissions(Path path, Set<PosixFilePermission> mode) {
+        return isPosix(path)
+                ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(mode)}
+                : new FileAttribute<?>[0];
+    }
+
+    private static boolean isPosix(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("posix");
     }
 
     static Path tempFile(Path file) {

@@ -6,8 +6,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -50,7 +48,8 @@ public final class DirectoryLock implements Closeable {
             FileChannel channel = FileChannel.open(
                     file,
                     Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS),
-                    permissions(file));
+                    // Any user who can read the file could block the lock with a shared one.
+                    AtomicFiles.permissions(file, AtomicFiles.OWNER_FILE));
             try {
                 if (channel.tryLock() != null) {
                     HELD.put(file, new DirectoryLock(file, channel));
@@ -62,13 +61,6 @@ public final class DirectoryLock implements Closeable {
             }
             return Optional.ofNullable(HELD.get(file));
         }
-    }
-
-    /** Restricts the file to its owner: any user who can read it could block the lock with a shared one. */
-    private static FileAttribute<?>[] permissions(Path file) {
-        return file.getFileSystem().supportedFileAttributeViews().contains("posix")
-                ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(AtomicFiles.OWNER_FILE)}
-                : new FileAttribute<?>[0];
     }
 
     /** Releases the lock. Later calls have no effect. */

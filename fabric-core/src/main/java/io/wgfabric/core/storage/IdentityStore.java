@@ -28,7 +28,7 @@ public final class IdentityStore {
     /**
      * The node's identity and the settings with which it joined.
      *
-     * @param interfaceName the main WireGuard interface, or null for a manager that is not part of the mesh
+     * @param interfaceName the main WireGuard interface, or null for a userspace peer or a manager without a tunnel
      * @param managers {@code HOST:PORT} of the managers at join time; the netmap has the current ones
      * @param mainPort the WireGuard port that a peer publishes; a manager's current one is in its server settings
      * @param advertise the configured address at which other nodes reach this node, or null to detect it
@@ -43,6 +43,11 @@ public final class IdentityStore {
             int mainPort,
             int sparePort,
             @Nullable String advertise) {
+        /** Returns whether this node is a peer with its own network stack instead of an interface on the host. */
+        public boolean runsInUserspace() {
+            return role == NodeRole.PEER && interfaceName == null;
+        }
+
         public Identity withPorts(int main, int spare) {
             return new Identity(cluster, node, name, role, managers, interfaceName, main, spare, advertise);
         }

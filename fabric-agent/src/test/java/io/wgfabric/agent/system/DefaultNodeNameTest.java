@@ -1,4 +1,4 @@
-package io.wgfabric.cli.support;
+package io.wgfabric.agent.system;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,4 +1,4 @@
-package io.wgfabric.cli.support;
+package io.wgfabric.agent.system;
 
 import io.wgfabric.api.common.NodeName;
 import java.io.IOException;
