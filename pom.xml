@@ -42,6 +42,7 @@
     <module>fabric-test</module>
     <module>fabric-manager</module>
     <module>javalin-adapter</module>
+    <module>fabric-peer</module>
     <module>fabric-cli</module>
     <module>simulation</module>
     <module>examples</module>
@@ -157,6 +158,11 @@
       <dependency>
         <groupId>io.wgfabric</groupId>
         <artifactId>javalin-adapter</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-peer</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -74,6 +74,11 @@
       </dependency>
       <dependency>
         <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-peer</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
         <artifactId>fabric-cli</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -26,6 +26,10 @@
       <artifactId>javalin-adapter</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-peer</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

@@ -1,0 +1,184 @@
+// Command fabric-netstack is the data plane of a userspace peer: wireguard-go on gVisor's TCP/IP stack.
+//
+// The JVM starts it with a private directory, in which it listens on a Unix socket. It prints a line once it is ready,
+// and exits when its standard input closes. It decides nothing and stores nothing.
+//
+// Each connection to the socket serves one request, and carries frames: a 32-bit big-endian length and that many
+// bytes. The first frame is the request in JSON. The response starts with a status frame, which is empty or has an
+// error message. The handlers describe what follows.
+package main
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/netip"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"time"
+
+	psnet "github.com/shirou/gopsutil/v4/net"
+)
+
+const (
+	readyLine     = "fabric-netstack protocol 1"
+	lengthBytes   = 4
+	endpointBytes = 18
+	maxFrameBytes = 64 << 20
+)
+
+type request struct {
+	Op     string
+	Slot   int
+	Port   uint16
+	Remote netip.AddrPort
+	Config *config
+}
+
+func main() {
+	log.SetFlags(0)
+	if len(os.Args) != 2 {
+		log.Fatal("fabric-netstack is started by 'fabric peer join --userspace' and by the fabric-peer library")
+	}
+	directory := os.Args[1]
+	// Ctrl-C reaches the whole process group, and the JVM's shutdown hooks may still need the network.
+	signal.Ignore(os.Interrupt)
+	n, err := newNetwork()
+	if err != nil {
+		log.Fatal(err)
+	}
+	listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: filepath.Join(directory, "socket")})
+	if err != nil {
+		log.Fatal(err)
+	}
+	go n.serve(listener)
+	fmt.Println(readyLine)
+
+	io.Copy(io.Discard, os.Stdin)
+	listener.Close()
+	os.Remove(filepath.Join(directory, "fabric-netstack"))
+	os.Remove(directory)
+	n.drain(500 * time.Millisecond)
+}
+
+func (n *network) serve(listener *net.UnixListener) {
+	for {
+		conn, err := listener.AcceptUnix()
+		if errors.Is(err, net.ErrClosed) {
+			return
+		}
+		if err != nil {
+			log.Print(err)
+			time.Sleep(time.Second)
+			continue
+		}
+		go func() {
+			defer conn.Close()
+			if err := n.handle(client{conn}); err != nil {
+				client{conn}.send([]byte(err.Error()))
+			}
+		}()
+	}
+}
+
+// handle serves a request. It returns an error only if it has not sent a status.
+func (n *network) handle(c client) error {
+	frame, err := c.receive(nil)
+	if err != nil {
+		return err
+	}
+	var r request
+	if err := json.Unmarshal(frame, &r); err != nil {
+		return err
+	}
+	switch r.Op {
+	case "configure":
+		return c.respond(nil, n.configure(r.Config))
+	case "uapi":
+		return c.respond(n.uapi(c, r.Slot))
+	case "statistics":
+		return c.respond(json.Marshal(n.statistics()))
+	case "clients":
+		return c.respond(clientsOfParent(r.Remote))
+	case "drain":
+		n.drain(2 * time.Second)
+		return c.respond(nil, nil)
+	case "connect":
+		return n.connect(c, r.Remote)
+	case "accept":
+		return n.accept(c, r.Port)
+	case "udp":
+		return n.serveUDP(c, r.Port)
+	}
+	return fmt.Errorf("unknown operation %q", r.Op)
+}
+
+// clientsOfParent returns the local endpoints of the JVM's own TCP connections to a server.
+func clientsOfParent(server netip.AddrPort) ([]byte, error) {
+	parse := func(endpoint psnet.Addr) netip.AddrPort {
+		address, _ := netip.ParseAddr(endpoint.IP)
+		return netip.AddrPortFrom(address.Unmap(), uint16(endpoint.Port))
+	}
+	var endpoints []byte
+	parent := int32(os.Getppid())
+	connections, err := psnet.ConnectionsPidWithoutUids("tcp", parent)
+	for _, connection := range connections {
+		if connection.Pid == parent && parse(connection.Raddr) == server {
+			endpoints = appendEndpoint(endpoints, parse(connection.Laddr))
+		}
+	}
+	return endpoints, err
+}
+
+// client is a connection from the JVM.
+type client struct{ *net.UnixConn }
+
+// receive reads a frame, into buffer if it fits. A partial frame yields io.ErrUnexpectedEOF.
+func (c client) receive(buffer []byte) ([]byte, error) {
+	var length [lengthBytes]byte
+	if n, err := io.ReadFull(c, length[:]); n == 0 {
+		return nil, io.EOF
+	} else if err != nil {
+		return nil, io.ErrUnexpectedEOF
+	}
+	size := int(binary.BigEndian.Uint32(length[:]))
+	if size > maxFrameBytes {
+		return nil, fmt.Errorf("frame of %d bytes exceeds the limit", size)
+	}
+	if size > cap(buffer) {
+		buffer = make([]byte, size)
+	}
+	if _, err := io.ReadFull(c, buffer[:size]); err != nil {
+		return nil, io.ErrUnexpectedEOF
+	}
+	return buffer[:size], nil
+}
+
+func (c client) send(frame []byte) error {
+	parts := net.Buffers{binary.BigEndian.AppendUint32(nil, uint32(len(frame))), frame}
+	_, err := parts.WriteTo(c.UnixConn)
+	return err
+}
+
+// respond sends a successful status and a result frame, unless there is an error to return.
+func (c client) respond(result []byte, err error) error {
+	if err == nil && c.send(nil) == nil {
+		c.send(result)
+	}
+	return err
+}
+
+// appendEndpoint encodes an IPv6 or IPv4-mapped address and a big-endian port.
+func appendEndpoint(buffer []byte, endpoint netip.AddrPort) []byte {
+	address := endpoint.Addr().As16()
+	return binary.BigEndian.AppendUint16(append(buffer, address[:]...), endpoint.Port())
+}
+
+func parseEndpoint(buffer []byte) netip.AddrPort {
+	return netip.AddrPortFrom(netip.AddrFrom16([16]byte(buffer)).Unmap(), binary.BigEndian.Uint16(buffer[16:]))
+}

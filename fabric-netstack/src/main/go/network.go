@@ -1,0 +1,179 @@
+package main
+
+import (
+	"errors"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"gvisor.dev/gvisor/pkg/tcpip"
+	"gvisor.dev/gvisor/pkg/tcpip/adapters/gonet"
+	"gvisor.dev/gvisor/pkg/tcpip/link/channel"
+	"gvisor.dev/gvisor/pkg/tcpip/network/ipv4"
+	"gvisor.dev/gvisor/pkg/tcpip/network/ipv6"
+	"gvisor.dev/gvisor/pkg/tcpip/stack"
+	"gvisor.dev/gvisor/pkg/tcpip/transport/icmp"
+	"gvisor.dev/gvisor/pkg/tcpip/transport/tcp"
+	"gvisor.dev/gvisor/pkg/tcpip/transport/udp"
+)
+
+const (
+	nic       = 1
+	slotCount = 2
+)
+
+// config is the complete desired state, apart from WireGuard's own configuration. It is never modified.
+type config struct {
+	Slots     []int // the WireGuard interfaces that exist
+	MTU       uint32
+	Addresses []netip.Addr
+	Routes    []struct { // the first match applies
+		Destination netip.Prefix
+		Slot        int
+	}
+	SharedPorts []struct{ WireGuard, Agent uint16 }
+	Listeners   []uint16
+	Rules       []rule
+}
+
+// network is a TCP/IP stack with one link, which distributes packets to the WireGuard interfaces. Connections therefore
+// survive a move between them.
+type network struct {
+	*channel.Endpoint
+	stack   *stack.Stack
+	config  atomic.Pointer[config]
+	tunnels [slotCount]atomic.Pointer[tunnel]
+	denials denials
+
+	mu         sync.Mutex
+	backlogs   map[uint16]chan *stream
+	streams    map[*stream]struct{}
+	udpSockets map[uint16]*gonet.UDPConn
+}
+
+func newNetwork() (*network, error) {
+	n := &network{
+		Endpoint: channel.New(0, 0, ""),
+		stack: stack.New(stack.Options{
+			NetworkProtocols:   []stack.NetworkProtocolFactory{ipv4.NewProtocol, ipv6.NewProtocol},
+			TransportProtocols: []stack.TransportProtocolFactory{tcp.NewProtocol, udp.NewProtocol, icmp.NewProtocol4, icmp.NewProtocol6},
+			HandleLocal:        true,
+		}),
+		backlogs:   map[uint16]chan *stream{},
+		streams:    map[*stream]struct{}{},
+		udpSockets: map[uint16]*gonet.UDPConn{},
+	}
+	n.config.Store(&config{MTU: 1280})
+	// These handlers get the packets that belong to no socket. A denied one gets no response.
+	n.stack.SetTransportProtocolHandler(tcp.ProtocolNumber, tcp.NewForwarder(n.stack, 0, backlog, n.onSYN).HandlePacket)
+	n.stack.SetTransportProtocolHandler(udp.ProtocolNumber, func(id stack.TransportEndpointID, _ *stack.PacketBuffer) bool {
+		return !n.admit(flow{"udp", toAddr(id.RemoteAddress), id.LocalPort})
+	})
+	return n, toError(n.stack.CreateNIC(nic, n))
+}
+
+// configure applies a configuration, and resets the connections that it no longer permits.
+func (n *network) configure(next *config) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	previous := n.config.Swap(next)
+	n.reconcileStreams(next)
+
+	var errs []error
+	for _, address := range previous.Addresses {
+		if !slices.Contains(next.Addresses, address) {
+			errs = append(errs, toError(n.stack.RemoveAddress(nic, fromAddr(address))))
+		}
+	}
+	for _, address := range next.Addresses {
+		if !slices.Contains(previous.Addresses, address) {
+			added := tcpip.ProtocolAddress{Protocol: familyOf(address), AddressWithPrefix: fromAddr(address).WithPrefix()}
+			errs = append(errs, toError(n.stack.AddProtocolAddress(nic, added, stack.AddressProperties{})))
+		}
+	}
+	var routes []tcpip.Route
+	for _, route := range next.Routes {
+		prefix := tcpip.AddressWithPrefix{Address: fromAddr(route.Destination.Addr()), PrefixLen: route.Destination.Bits()}
+		routes = append(routes, tcpip.Route{Destination: prefix.Subnet(), NIC: nic})
+	}
+	n.stack.SetRouteTable(routes)
+
+	for slot := range n.tunnels {
+		exists, wanted := n.tunnels[slot].Load() != nil, slices.Contains(next.Slots, slot)
+		if exists && !wanted {
+			n.tunnels[slot].Swap(nil).device.Close()
+		} else if wanted && !exists {
+			n.tunnels[slot].Store(newTunnel(n))
+			errs = append(errs, n.tunnels[slot].Load().device.Up())
+		} else if exists && next.MTU != previous.MTU {
+			n.tunnels[slot].Load().onMTUChange()
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// MTU implements stack.LinkEndpoint.
+func (n *network) MTU() uint32 { return n.config.Load().MTU }
+
+// WritePackets implements stack.LinkEndpoint.
+func (n *network) WritePackets(packets stack.PacketBufferList) (int, tcpip.Error) {
+	for _, packet := range packets.AsSlice() {
+		view := packet.ToView()
+		destination, isEchoReply := inspect(view.AsSlice())
+		// The stack answers pings by itself, so the policy applies to its replies.
+		if t := n.route(destination); t != nil && (!isEchoReply || n.admit(flow{"icmp", destination, 0})) {
+			t.enqueue(view)
+		} else {
+			view.Release()
+		}
+	}
+	return packets.Len(), nil
+}
+
+func (n *network) route(destination netip.Addr) *tunnel {
+	for _, route := range n.config.Load().Routes {
+		if route.Destination.Contains(destination) {
+			return n.tunnels[route.Slot].Load()
+		}
+	}
+	return nil
+}
+
+func (n *network) statistics() map[string]any {
+	link := n.stack.Stats().NICs
+	denied, recentlyDenied := n.denials.snapshot()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return map[string]any{
+		"traffic": map[string]uint64{
+			"received": link.Rx.Packets.Value(),
+			"sent":     link.Tx.Packets.Value(),
+			"bytes":    link.Rx.Bytes.Value() + link.Tx.Bytes.Value(),
+		},
+		"sockets":        len(n.streams) + len(n.udpSockets),
+		"denied":         denied,
+		"recentlyDenied": recentlyDenied,
+	}
+}
+
+func familyOf(address netip.Addr) tcpip.NetworkProtocolNumber {
+	if address.Is4() {
+		return ipv4.ProtocolNumber
+	}
+	return ipv6.ProtocolNumber
+}
+
+func fromAddr(address netip.Addr) tcpip.Address { return tcpip.AddrFromSlice(address.AsSlice()) }
+
+func toAddr(address tcpip.Address) netip.Addr {
+	converted, _ := netip.AddrFromSlice(address.AsSlice())
+	return converted
+}
+
+func toError(err tcpip.Error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New(err.String())
+}

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"io"
+	"net"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+	"gvisor.dev/gvisor/pkg/tcpip"
+	"gvisor.dev/gvisor/pkg/tcpip/adapters/gonet"
+	"gvisor.dev/gvisor/pkg/tcpip/network/ipv6"
+	"gvisor.dev/gvisor/pkg/tcpip/transport/udp"
+	"gvisor.dev/gvisor/pkg/waiter"
+)
+
+const (
+	maxFlowsPerSocket = 1 << 16
+	flowTimeout       = 2 * time.Minute // RFC 4787 section 4.3
+	udpBufferBytes    = 1 << 20
+)
+
+// flowTable remembers which end has started each exchange of a UDP socket. The policy applies to inbound ones.
+type flowTable struct {
+	admit func(remote netip.Addr) bool
+	mu    sync.Mutex
+	flows *simplelru.LRU[netip.AddrPort, flowState]
+}
+
+type flowState struct {
+	inbound  bool
+	lastUsed time.Time
+}
+
+func newFlowTable(admit func(netip.Addr) bool) *flowTable {
+	flows, _ := simplelru.NewLRU[netip.AddrPort, flowState](maxFlowsPerSocket, nil)
+	return &flowTable{admit: admit, flows: flows}
+}
+
+// pass records a datagram from or to a remote endpoint, and returns whether it is allowed.
+func (t *flowTable) pass(remote netip.AddrPort, inbound bool, now time.Time) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	state, isKnown := t.flows.Peek(remote)
+	if isKnown = isKnown && now.Sub(state.lastUsed) < flowTimeout; isKnown {
+		inbound = state.inbound
+	}
+	allowed := !inbound || t.admit(remote.Addr())
+	if allowed || isKnown {
+		t.flows.Add(remote, flowState{inbound, now})
+	}
+	return allowed
+}
+
+// serveUDP binds a port in both families. Each further frame is a remote endpoint and a datagram.
+func (n *network) serveUDP(c client, port uint16) error {
+	socket, err := n.bindUDP(port)
+	if err != nil {
+		return err
+	}
+	defer n.unbindUDP(port, socket)
+	c.respond(nil, nil)
+	flows := newFlowTable(func(remote netip.Addr) bool { return n.admit(flow{"udp", remote, port}) })
+	go func() {
+		frame := make([]byte, endpointBytes+maxDatagramBytes)
+		for {
+			size, sender, err := socket.ReadFrom(frame[endpointBytes:])
+			if err == io.EOF {
+				return
+			}
+			if err == nil {
+				remote := parseEndpoint(appendEndpoint(frame[:0], sender.(*net.UDPAddr).AddrPort()))
+				if flows.pass(remote, true, time.Now()) {
+					c.send(frame[:endpointBytes+size])
+				}
+			}
+		}
+	}()
+	for frame, _ := c.receive(nil); len(frame) >= endpointBytes; frame, _ = c.receive(frame) {
+		if remote := parseEndpoint(frame); flows.pass(remote, false, time.Now()) {
+			socket.WriteTo(frame[endpointBytes:], &net.UDPAddr{IP: frame[:net.IPv6len], Port: int(remote.Port())})
+		}
+	}
+	return nil
+}
+
+func (n *network) bindUDP(port uint16) (*gonet.UDPConn, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	// The JVM allocates the ports, so it has already closed a previous socket.
+	if previous := n.udpSockets[port]; previous != nil {
+		previous.Close()
+	}
+	var events waiter.Queue
+	endpoint, err := n.stack.NewEndpoint(udp.ProtocolNumber, ipv6.ProtocolNumber, &events)
+	if err != nil {
+		return nil, toError(err)
+	}
+	endpoint.SocketOptions().SetReceiveBufferSize(udpBufferBytes, true)
+	if err := endpoint.Bind(tcpip.FullAddress{Port: port}); err != nil {
+		endpoint.Close()
+		return nil, toError(err)
+	}
+	n.udpSockets[port] = gonet.NewUDPConn(&events, endpoint)
+	return n.udpSockets[port], nil
+}
+
+func (n *network) unbindUDP(port uint16, socket *gonet.UDPConn) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	socket.Close()
+	if n.udpSockets[port] == socket {
+		delete(n.udpSockets, port)
+	}
+}

@@ -1,0 +1,31 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.wgfabric</groupId>
+    <artifactId>wireguard-fabric</artifactId>
+    <version>0.2.0</version>
+  </parent>
+
+  <artifactId>fabric-peer</artifactId>
+  <name>WireGuard Fabric Peer</name>
+  <description>Makes a Java application a peer, without root or a TUN device: sockets, name resolution and caller identity on a userspace network stack.</description>
+
+  <properties>
+    <module.name>io.wgfabric.peer</module.name>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-agent</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>

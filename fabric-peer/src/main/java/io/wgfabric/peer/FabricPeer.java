@@ -1,0 +1,297 @@
+package io.wgfabric.peer;
+
+import io.wgfabric.agent.Agent;
+import io.wgfabric.agent.LocalNodeStore;
+import io.wgfabric.agent.client.ControlPlaneException;
+import io.wgfabric.agent.system.DefaultNodeName;
+import io.wgfabric.agent.system.WireGuardPorts;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.peer.netstack.Deadline;
+import io.wgfabric.peer.node.UserspaceNode;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.net.ServerSocketFactory;
+import javax.net.SocketFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node of the fabric inside this application. It needs no privileges, and changes nothing on the host.
+ *
+ * <pre>{@code
+ * try (FabricPeer peer = FabricPeer.builder(Path.of("data")).token(token).start();
+ *         Socket socket = peer.connect("db-1", 5432)) {
+ *     ...
+ * }
+ * }</pre>
+ *
+ * <p>Only the sockets from this object use the overlay, and they reach nothing else. WireGuard and TCP/IP run in a helper
+ * process, which exits with the JVM. If the helper dies, its connections fail with an {@link IOException} and the peer
+ * restarts it. Server sockets and UDP sockets keep their ports and continue.
+ *
+ * <p>Thread-safe. A JVM can run several peers, each with its own data directory.
+ */
+public final class FabricPeer implements Closeable {
+    static final int CONNECT_TIMEOUT_MILLIS = 30_000;
+
+    private static final Set<FabricPeer> RUNNING = ConcurrentHashMap.newKeySet();
+
+    private final UserspaceNode node;
+    private final SocketFactory socketFactory;
+    private final ServerSocketFactory serverSocketFactory;
+
+    private FabricPeer(UserspaceNode node) {
+        this.node = node;
+        socketFactory = new FabricSocketFactory(node.sockets(), null);
+        serverSocketFactory = new FabricServerSocketFactory(node.sockets());
+    }
+
+    /** @param dataDirectory keeps the node's identity and private keys between runs; created with mode 0700 if missing */
+    public static Builder builder(Path dataDirectory) {
+        return new Builder(dataDirectory);
+    }
+
+    /** Returns the running peer with the given name, or the only one if that is null. */
+    static FabricPeer find(@Nullable String name) throws SocketException {
+        List<FabricPeer> peers = RUNNING.stream()
+                .filter(peer -> name == null || peer.name().text().equals(name))
+                .toList();
+        if (peers.size() > 1) {
+            throw new SocketException(
+                    "Several peers are running; pass the node name of one to FabricSocketFactory, e.g. as socketFactoryArg");
+        }
+        if (peers.isEmpty()) {
+            throw new SocketException("No FabricPeer" + (name == null ? "" : " named " + name)
+                    + " is running; start it before connecting");
+        }
+        return peers.get(0);
+    }
+
+    public NodeId id() {
+        return node.agent().identity().node();
+    }
+
+    /** Returns the name by which other nodes reach this one. It can differ from the requested name. */
+    public NodeName name() {
+        return node.self().orElseThrow().name();
+    }
+
+    /** Returns this node's overlay addresses. */
+    public List<InetAddress> addresses() {
+        return node.self().orElseThrow().addresses().stream()
+                .map(Address::toInetAddress)
+                .toList();
+    }
+
+    /** Returns why this peer cannot pass traffic, for a health check. Empty if it can, even while no manager is reachable. */
+    public Optional<String> trafficProblem() {
+        return node.netstack().closeReason().or(node.agent()::trafficProblem);
+    }
+
+    /**
+     * Resolves a node name such as {@code db-1}, a name in the cluster's DNS, or an address literal. Other names that
+     * contain a dot go to the host's resolver.
+     *
+     * @return at least one address
+     */
+    public List<InetAddress> resolve(String host) throws UnknownHostException {
+        return node.resolve(host);
+    }
+
+    /**
+     * Opens a TCP connection to a node, or to a host behind a subnet router.
+     *
+     * @throws UnknownHostException if {@link #resolve} fails
+     * @throws java.net.ConnectException if nothing listens on the port
+     * @throws java.net.NoRouteToHostException if the address is outside the overlay, or the tunnel is down
+     * @throws java.net.SocketTimeoutException after 30 s, if the node is offline or the access policy denies the connection
+     */
+    public Socket connect(String host, int port) throws IOException {
+        return socketFactory.createSocket(host, port);
+    }
+
+    /**
+     * Listens on a TCP port of all overlay addresses. The access policy decides who can connect. Up to 1,024 connections
+     * can wait to be accepted.
+     *
+     * @param port any port except 7, also below 1024; or 0 for a free one
+     * @throws java.net.BindException if this peer already uses the port
+     */
+    public ServerSocket listen(int port) throws IOException {
+        return serverSocketFactory.createServerSocket(port);
+    }
+
+    /**
+     * Opens a unicast UDP socket on all overlay addresses. Unlike the JDK's, it receives into a packet's whole array from
+     * the offset on, whatever the packet's length.
+     *
+     * @param port 0 for a free one
+     * @throws java.net.BindException if this peer already uses the port
+     */
+    public DatagramSocket datagramSocket(int port) throws IOException {
+        return node.sockets().newDatagramSocket(port);
+    }
+
+    /**
+     * Returns a factory for sockets like those of {@link #connect}. They resolve host names themselves, so they accept
+     * unresolved addresses. They have no {@code SocketChannel}. An interrupt ends a blocked call. Of the socket options,
+     * only {@code SO_TIMEOUT} and an {@code SO_LINGER} of 0 have an effect.
+     */
+    public SocketFactory socketFactory() {
+        return socketFactory;
+    }
+
+    /** Returns a factory for server sockets like those of {@link #listen}. */
+    public ServerSocketFactory serverSocketFactory() {
+        return serverSocketFactory;
+    }
+
+    /**
+     * Closes all sockets, waits up to 2 s for their data to be delivered, and stops the helper. The node stays a member,
+     * unless this object has joined with an ephemeral token. Idempotent.
+     */
+    @Override
+    public void close() throws IOException {
+        RUNNING.remove(this);
+        node.close();
+    }
+
+    /** The settings of a peer. Not thread-safe. */
+    public static final class Builder {
+        private static final long POLL_MILLIS = 100;
+
+        private final Path dataDirectory;
+        private @Nullable String token;
+        private @Nullable NodeName name;
+        private @Nullable WireGuardPorts ports;
+        private @Nullable Path helper;
+        private List<String> managers = List.of();
+        private Duration startTimeout = Duration.ofSeconds(30);
+
+        private Builder(Path dataDirectory) {
+            this.dataDirectory = Objects.requireNonNull(dataDirectory);
+        }
+
+        /** Sets the join token. It is ignored, and may be null, once the data directory belongs to a node. */
+        public Builder token(@Nullable String joinToken) {
+            token = joinToken;
+            return this;
+        }
+
+        /**
+         * Sets the node name to request when joining. Default: the hostname.
+         *
+         * @throws IllegalArgumentException if it is not a lower-case DNS label
+         */
+        public Builder name(String nodeName) {
+            name = new NodeName(nodeName);
+            return this;
+        }
+
+        /** Sets managers ({@code HOST:PORT}) to try before those that the token or the data directory lists. */
+        public Builder managers(List<String> addresses) {
+            managers = List.copyOf(addresses);
+            return this;
+        }
+
+        /** Sets WireGuard's UDP port, 1 to 65535. Key rotation also uses the next port. Default: two free ports. */
+        public Builder wireGuardPort(int port) {
+            ports = WireGuardPorts.of(port, null);
+            return this;
+        }
+
+        /** Sets the helper's executable. Default: {@code FABRIC_NETSTACK_HELPER}, or else the one on the class path. */
+        public Builder helper(Path executable) {
+            helper = executable;
+            return this;
+        }
+
+        /** Sets how long {@link #start} waits for the tunnel after the join, such as for an approval. Default: 30 s. */
+        public Builder startTimeout(Duration timeout) {
+            startTimeout = Objects.requireNonNull(timeout);
+            return this;
+        }
+
+        /**
+         * Joins the cluster if necessary, and returns once the tunnel is up. A node that has joined before starts even if no
+         * manager is reachable.
+         *
+         * @throws IOException if the helper cannot run, the data directory is in use, the join fails or the timeout passes.
+         *     Repeating the call does not use the token twice.
+         */
+        public FabricPeer start() throws IOException {
+            var store = new LocalNodeStore(dataDirectory);
+            String joinToken = Objects.requireNonNullElse(token, "").strip();
+            if (!store.hasJoined() && joinToken.isEmpty()) {
+                throw new IOException("no node has joined in " + dataDirectory
+                        + "; pass a token from 'fabric token create' to the builder");
+            }
+            UserspaceNode node = UserspaceNode.open(store, helper, ports);
+            try {
+                boolean ephemeral =
+                        !store.hasJoined() && join(node, joinToken).node().ephemeral();
+                node.start(managers);
+                awaitTunnel(node);
+                if (ephemeral) {
+                    node.leaveOnClose();
+                }
+            } catch (IOException | RuntimeException e) {
+                node.close();
+                throw e;
+            }
+            var peer = new FabricPeer(node);
+            RUNNING.add(peer);
+            return peer;
+        }
+
+        private JoinResponse join(UserspaceNode node, String joinToken) throws IOException {
+            try {
+                return node.join(
+                        joinToken,
+                        name == null ? new NodeName(DefaultNodeName.toNodeName("peer")) : name,
+                        null,
+                        managers,
+                        null);
+            } catch (ControlPlaneException e) {
+                throw new IOException("cannot join the cluster: " + e.getMessage(), e);
+            }
+        }
+
+        private void awaitTunnel(UserspaceNode node) throws IOException {
+            Deadline deadline = Deadline.after(startTimeout);
+            Agent agent = node.agent();
+            try {
+                for (var problem = agent.trafficProblem(); problem.isPresent(); problem = agent.trafficProblem()) {
+                    node.netstack().requireOpen();
+                    if (deadline.hasPassed()) {
+                        throw new IOException("the tunnel did not come up: "
+                                + (agent.netmap().isPresent()
+                                        ? problem.get()
+                                        : "if the node is pending approval, run 'fabric node approve "
+                                                + agent.identity().name() + "'"));
+                    }
+                    Thread.sleep(POLL_MILLIS);
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("interrupted while waiting for the tunnel");
+            }
+        }
+    }
+}
