@@ -265,6 +265,9 @@ abstract class MigrationTestBase extends NamespaceTestBase {
             wg-quick down $1 || :
             for t in iptables ip6tables; do $t -P INPUT ACCEPT; $t -P FORWARD ACCEPT; $t -F; $t -t nat -F; done
             [ ! -e /run/dnsmasq.pid ] || kill $(cat /run/dnsmasq.pid); rm -f /run/dnsmasq.pid""", file);
+        // This resets the limit on how often one node may change its routes.
+        cluster.manager().kill();
+        cluster.manager().restart();
         awaitAgent();
     }
 }
