@@ -29,7 +29,7 @@ public final class TunnelThroughputBenchmark {
 
     private static final String MANUAL_INTERFACE = "wgh0";
 
-    private static final int PORT = 51_900;
+    static final int PORT = 51_900;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final BenchmarkRun run;
@@ -121,7 +121,7 @@ public final class TunnelThroughputBenchmark {
     }
 
     /** Creates a WireGuard interface on a host and returns its public key. */
-    private static String createInterface(NamespaceNetwork network, NamespaceTestHost host, Address address) {
+    static String createInterface(NamespaceNetwork network, NamespaceTestHost host, Address address) {
         if (network.kernelHasWireGuard()) {
             host.runChecked("ip", "link", "add", MANUAL_INTERFACE, "type", "wireguard");
         } else {
@@ -138,7 +138,7 @@ public final class TunnelThroughputBenchmark {
                 .strip();
     }
 
-    private static void addPeer(NamespaceTestHost host, String publicKey, Address address, NamespaceTestHost peerHost) {
+    static void addPeer(NamespaceTestHost host, String publicKey, Address address, NamespaceTestHost peerHost) {
         String endpoint = peerHost.address() + ":" + PORT;
         host.runChecked(
                 "wg", "set", MANUAL_INTERFACE, "peer", publicKey, "allowed-ips", address + "/32", "endpoint", endpoint);
