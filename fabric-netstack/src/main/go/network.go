@@ -113,6 +113,17 @@ func (n *network) configure(next *config) error {
 	return errors.Join(errs...)
 }
 
+// DeliverNetworkPacket implements stack.NetworkDispatcher. It bypasses the NIC, which would forget that the checksums of
+// merged segments have been verified, and drop them.
+func (n *network) DeliverNetworkPacket(family tcpip.NetworkProtocolNumber, packet *stack.PacketBuffer) {
+	if endpoint, err := n.stack.GetNetworkEndpoint(nic, family); err == nil {
+		endpoint.HandlePacket(packet)
+	}
+}
+
+// DeliverLinkPacket implements stack.NetworkDispatcher. There are no packet sockets.
+func (n *network) DeliverLinkPacket(tcpip.NetworkProtocolNumber, *stack.PacketBuffer) {}
+
 // MTU implements stack.LinkEndpoint.
 func (n *network) MTU() uint32 { return n.config.Load().MTU }
 
@@ -141,16 +152,13 @@ func (n *network) route(destination netip.Addr) *tunnel {
 }
 
 func (n *network) statistics() map[string]any {
-	link := n.stack.Stats().NICs
+	ip := n.stack.Stats().IP
 	denied, recentlyDenied := n.denials.snapshot()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return map[string]any{
-		"traffic": map[string]uint64{
-			"received": link.Rx.Packets.Value(),
-			"sent":     link.Tx.Packets.Value(),
-			"bytes":    link.Rx.Bytes.Value() + link.Tx.Bytes.Value(),
-		},
+		"received":       ip.PacketsReceived.Value(),
+		"sent":           ip.PacketsSent.Value(),
 		"sockets":        len(n.streams) + len(n.udpSockets),
 		"denied":         denied,
 		"recentlyDenied": recentlyDenied,

@@ -4,16 +4,28 @@ import (
 	"bytes"
 	"errors"
 	"os"
+	"sync"
 
 	"golang.zx2c4.com/wireguard/device"
 	"golang.zx2c4.com/wireguard/tun"
 	"gvisor.dev/gvisor/pkg/buffer"
 	"gvisor.dev/gvisor/pkg/tcpip/header"
 	"gvisor.dev/gvisor/pkg/tcpip/stack"
+	"gvisor.dev/gvisor/pkg/tcpip/stack/gro"
 )
 
 // batchSize is the number of packets that WireGuard handles at once. Each occupies a buffer of 64 KiB.
 const batchSize = 32
+
+// A flush delivers only one packet of each hash bucket (findings/gvisor-gro-flush-leaves-packets.sh).
+const coalescerBucketSize = 8
+
+// coalescers merge the TCP segments of a batch, so that the stack handles and acknowledges them together.
+var coalescers = sync.Pool{New: func() any {
+	var coalescer gro.GRO
+	coalescer.Init(true)
+	return &coalescer
+}}
 
 // tunnel is one WireGuard interface. It implements tun.Device.
 type tunnel struct {
@@ -76,6 +88,9 @@ func (t *tunnel) Read(buffers [][]byte, sizes []int, offset int) (count int, err
 
 // Write delivers decrypted packets. WireGuard has checked their IP version, length and source address.
 func (t *tunnel) Write(buffers [][]byte, offset int) (int, error) {
+	coalescer := coalescers.Get().(*gro.GRO)
+	defer coalescers.Put(coalescer)
+	coalescer.Dispatcher = t.network
 	for _, data := range buffers {
 		data, family := data[offset:], header.IPv4ProtocolNumber
 		if header.IPVersion(data) == header.IPv6Version {
@@ -86,8 +101,12 @@ func (t *tunnel) Write(buffers [][]byte, offset int) (int, error) {
 			family = header.IPv6ProtocolNumber
 		}
 		packet := stack.NewPacketBuffer(stack.PacketBufferOptions{Payload: buffer.MakeWithData(data)})
-		t.network.InjectInbound(family, packet)
+		packet.NetworkProtocolNumber = family
+		coalescer.Enqueue(packet)
 		packet.DecRef()
+	}
+	for range coalescerBucketSize {
+		coalescer.Flush()
 	}
 	return len(buffers), nil
 }

@@ -1,7 +1,6 @@
 package io.wgfabric.peer.netstack;
 
 import io.wgfabric.agent.udp.EndpointCodec;
-import io.wgfabric.agent.wireguard.InterfaceCounters;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.core.codec.JsonRecordCodec;
@@ -37,10 +36,12 @@ public final class Netstack implements Closeable {
     /**
      * The counters of the current helper process.
      *
+     * @param received IP packets
+     * @param sent IP packets
      * @param sockets the open TCP connections and UDP sockets
      * @param denied the packets that the access policy has dropped
      */
-    public record Statistics(InterfaceCounters traffic, int sockets, long denied, List<DeniedFlow> recentlyDenied) {}
+    public record Statistics(long received, long sent, int sockets, long denied, List<DeniedFlow> recentlyDenied) {}
 
     /** @param protocol {@code tcp}, {@code udp} or {@code icmp} */
     public record DeniedFlow(String protocol, Address from, int port) {}

@@ -98,7 +98,8 @@ final class NetstackBackend implements WireGuardBackend {
     @Override
     public Optional<InterfaceCounters> counters() {
         try {
-            return Optional.of(netstack.statistics().traffic());
+            Netstack.Statistics statistics = netstack.statistics();
+            return Optional.of(new InterfaceCounters(statistics.received(), statistics.sent(), 0));
         } catch (IOException e) {
             return Optional.empty();
         }

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"net/netip"
+	"testing"
+	"time"
+)
+
+func TestRuleMatchesSourceProtocolAndPort(t *testing.T) {
+	c := config{Rules: []rule{
+		{From: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/24")}, Ports: []portRange{{"tcp", 80, 81}}},
+		{From: []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}},
+		{Ports: []portRange{{"tcp", 0, 65535}}},
+	}}
+	inside, outside := netip.MustParseAddr("10.0.0.9"), netip.MustParseAddr("10.0.1.9")
+	for f, want := range map[flow]bool{
+		{"tcp", inside, 80}:  true,
+		{"tcp", inside, 81}:  true,
+		{"tcp", inside, 79}:  false,
+		{"tcp", inside, 82}:  false,
+		{"udp", inside, 80}:  false,
+		{"tcp", outside, 80}: false,
+	} {
+		if got := c.allows(f); got != want {
+			t.Errorf("allows(%v) = %v", f, got)
+		}
+	}
+}
+
+func TestUDPRepliesPassUntilTheFlowExpires(t *testing.T) {
+	flows := newFlowTable(func(netip.Addr) bool { return false })
+	server, now := netip.MustParseAddrPort("10.0.0.9:53"), time.Now()
+	if flows.pass(server, true, now) {
+		t.Error("an unsolicited datagram passed")
+	}
+	if !flows.pass(server, false, now) || !flows.pass(server, true, now) {
+		t.Error("a request or its reply was dropped")
+	}
+	if flows.pass(netip.MustParseAddrPort("10.0.0.9:54"), true, now) {
+		t.Error("a datagram from another port passed")
+	}
+	if flows.pass(server, true, now.Add(flowTimeout)) {
+		t.Error("a late reply passed")
+	}
+}
+
+func TestSendingDoesNotReopenARevokedUDPFlow(t *testing.T) {
+	allowed := true
+	flows := newFlowTable(func(netip.Addr) bool { return allowed })
+	client, now := netip.MustParseAddrPort("10.0.0.9:4000"), time.Now()
+	if !flows.pass(client, true, now) {
+		t.Fatal("an allowed datagram was dropped")
+	}
+	allowed = false
+	for range 4 {
+		if now = now.Add(flowTimeout / 2); flows.pass(client, false, now) {
+			t.Error("a reply passed without a rule")
+		}
+	}
+}
