@@ -20,6 +20,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	psnet "github.com/shirou/gopsutil/v4/net"
@@ -33,11 +34,12 @@ const (
 )
 
 type request struct {
-	Op     string
-	Slot   int
-	Port   uint16
-	Remote netip.AddrPort
-	Config *config
+	Op       string
+	Slot     int
+	Port     uint16
+	Remote   netip.AddrPort
+	Config   *config
+	Sequence int64
 }
 
 func main() {
@@ -46,8 +48,8 @@ func main() {
 		log.Fatal("fabric-netstack is started by 'fabric peer join --userspace' and by the fabric-peer library")
 	}
 	directory := os.Args[1]
-	// Ctrl-C reaches the whole process group, and the JVM's shutdown hooks may still need the network.
-	signal.Ignore(os.Interrupt)
+	// Terminals and service managers signal all processes, and the JVM's shutdown hooks may still need the network.
+	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	n, err := newNetwork()
 	if err != nil {
 		log.Fatal(err)
@@ -98,7 +100,7 @@ func (n *network) handle(c client) error {
 	}
 	switch r.Op {
 	case "configure":
-		return c.respond(nil, n.configure(r.Config))
+		return c.respond(nil, n.configure(r.Config, r.Sequence))
 	case "uapi":
 		return c.respond(n.uapi(c, r.Slot))
 	case "statistics":
@@ -112,6 +114,9 @@ func (n *network) handle(c client) error {
 		return n.connect(c, r.Remote)
 	case "accept":
 		return n.accept(c, r.Port)
+	case "reset":
+		n.resetOne(r.Port, r.Remote)
+		return c.respond(nil, nil)
 	case "udp":
 		return n.serveUDP(c, r.Port)
 	}

@@ -6,9 +6,11 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"gvisor.dev/gvisor/pkg/tcpip"
 	"gvisor.dev/gvisor/pkg/tcpip/adapters/gonet"
+	"gvisor.dev/gvisor/pkg/tcpip/header"
 	"gvisor.dev/gvisor/pkg/tcpip/link/channel"
 	"gvisor.dev/gvisor/pkg/tcpip/network/ipv4"
 	"gvisor.dev/gvisor/pkg/tcpip/network/ipv6"
@@ -47,6 +49,8 @@ type network struct {
 	denials denials
 
 	mu         sync.Mutex
+	sequence   int64              // of the current configuration
+	handshakes map[netip.Addr]int // the incomplete inbound ones, by source
 	backlogs   map[uint16]chan *stream
 	streams    map[*stream]struct{}
 	udpSockets map[uint16]*gonet.UDPConn
@@ -60,13 +64,19 @@ func newNetwork() (*network, error) {
 			TransportProtocols: []stack.TransportProtocolFactory{tcp.NewProtocol, udp.NewProtocol, icmp.NewProtocol4, icmp.NewProtocol6},
 			HandleLocal:        true,
 		}),
+		handshakes: map[netip.Addr]int{},
 		backlogs:   map[uint16]chan *stream{},
 		streams:    map[*stream]struct{}{},
 		udpSockets: map[uint16]*gonet.UDPConn{},
 	}
-	n.config.Store(&config{MTU: 1280})
-	// These handlers get the packets that belong to no socket. A denied one gets no response.
-	n.stack.SetTransportProtocolHandler(tcp.ProtocolNumber, tcp.NewForwarder(n.stack, 0, backlog, n.onSYN).HandlePacket)
+	n.config.Store(&config{MTU: minMTU})
+	// Unlike a listening socket, a forwarder cannot reuse the ports of a connection in TIME-WAIT.
+	timeWait := tcpip.TCPTimeWaitTimeoutOption(time.Second / 2)
+	if err := n.stack.SetTransportProtocolOption(tcp.ProtocolNumber, &timeWait); err != nil {
+		return nil, toError(err)
+	}
+	// These handlers get the packets that belong to no socket. A denied SYN or datagram gets no response.
+	n.stack.SetTransportProtocolHandler(tcp.ProtocolNumber, tcp.NewForwarder(n.stack, 0, 8*backlog, n.onSYN).HandlePacket)
 	n.stack.SetTransportProtocolHandler(udp.ProtocolNumber, func(id stack.TransportEndpointID, _ *stack.PacketBuffer) bool {
 		return !n.admit(flow{"udp", toAddr(id.RemoteAddress), id.LocalPort})
 	})
@@ -74,9 +84,13 @@ func newNetwork() (*network, error) {
 }
 
 // configure applies a configuration, and resets the connections that it no longer permits.
-func (n *network) configure(next *config) error {
+func (n *network) configure(next *config, sequence int64) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if sequence < n.sequence {
+		return errors.New("a later configuration has been applied")
+	}
+	n.sequence = sequence
 	previous := n.config.Swap(next)
 	n.reconcileStreams(next)
 
@@ -131,9 +145,7 @@ func (n *network) MTU() uint32 { return n.config.Load().MTU }
 func (n *network) WritePackets(packets stack.PacketBufferList) (int, tcpip.Error) {
 	for _, packet := range packets.AsSlice() {
 		view := packet.ToView()
-		destination, isEchoReply := inspect(view.AsSlice())
-		// The stack answers pings by itself, so the policy applies to its replies.
-		if t := n.route(destination); t != nil && (!isEchoReply || n.admit(flow{"icmp", destination, 0})) {
+		if t := n.route(destinationOf(view.AsSlice())); t != nil {
 			t.enqueue(view)
 		} else {
 			view.Release()
@@ -163,6 +175,13 @@ func (n *network) statistics() map[string]any {
 		"denied":         denied,
 		"recentlyDenied": recentlyDenied,
 	}
+}
+
+func destinationOf(packet []byte) netip.Addr {
+	if header.IPVersion(packet) == header.IPv4Version {
+		return toAddr(header.IPv4(packet).DestinationAddress())
+	}
+	return toAddr(header.IPv6(packet).DestinationAddress())
 }
 
 func familyOf(address netip.Addr) tcpip.NetworkProtocolNumber {

@@ -7,10 +7,13 @@ import (
 	"sync"
 	"time"
 
+	"gvisor.dev/gvisor/pkg/tcpip"
 	"gvisor.dev/gvisor/pkg/tcpip/header"
 )
 
 const (
+	minMTU           = header.IPv6MinimumMTU
+	maxICMPBytes     = 16 << 10
 	maxRecentDenials = 256
 	denialRetention  = 10 * time.Minute
 )
@@ -50,20 +53,39 @@ func (n *network) admit(f flow) bool {
 	return allowed
 }
 
-// inspect reads the headers of a packet that the local stack has built.
-func inspect(packet []byte) (destination netip.Addr, isEchoReply bool) {
-	if header.IPVersion(packet) == header.IPv4Version {
-		ip := header.IPv4(packet)
-		return toAddr(ip.DestinationAddress()), ip.TransportProtocol() == header.ICMPv4ProtocolNumber &&
-			ip.FragmentOffset() == 0 && header.ICMPv4(ip.Payload()).Type() == header.ICMPv4EchoReply
+// accepts screens a packet before the stack parses it. TCP and UDP pass, because the policy applies to them after
+// reassembly. The stack acts on ICMP by itself and trusts any sender, so only allowed pings and plausible path MTUs pass.
+// WireGuard has checked the IP version, the total length and the source address.
+func (n *network) accepts(packet []byte) bool {
+	var source tcpip.Address
+	var protocol tcpip.TransportProtocolNumber
+	var payload []byte
+	var offset int
+	if ip := header.IPv4(packet); ip.IsValid(len(packet)) {
+		source, protocol, payload, offset = ip.SourceAddress(), ip.TransportProtocol(), ip.Payload(), int(ip.FragmentOffset())
+	} else if ip := header.IPv6(packet); ip.IsValid(len(packet)) {
+		source, protocol, payload = ip.SourceAddress(), ip.TransportProtocol(), ip.Payload()
+		if fragment := header.IPv6Fragment(payload); protocol == header.IPv6FragmentHeader && fragment.IsValid() {
+			protocol, payload, offset = fragment.TransportProtocol(), fragment.Payload(), 8*int(fragment.FragmentOffset())
+		}
 	}
-	ip := header.IPv6(packet)
-	protocol, payload := ip.TransportProtocol(), ip.Payload()
-	if fragment := header.IPv6Fragment(payload); protocol == header.IPv6FragmentHeader && fragment.FragmentOffset() == 0 {
-		protocol, payload = fragment.TransportProtocol(), fragment.Payload()
+	from := toAddr(source)
+	isV4, isV6 := from.Is4() && protocol == header.ICMPv4ProtocolNumber, from.Is6() && protocol == header.ICMPv6ProtocolNumber
+	switch v4, v6 := header.ICMPv4(payload), header.ICMPv6(payload); {
+	case from.Is4In6():
+		// The JVM would take it for the IPv4 address of another node.
+		return false
+	case !isV4 && !isV6:
+		return protocol == header.TCPProtocolNumber || protocol == header.UDPProtocolNumber
+	case offset+len(payload) > maxICMPBytes || offset+len(payload) < header.ICMPv4MinimumSize:
+		return false
+	case offset > 0 || isV4 && v4.Type() == header.ICMPv4Echo || isV6 && v6.Type() == header.ICMPv6EchoRequest:
+		return n.admit(flow{"icmp", from, 0})
+	case isV4:
+		return v4.Type() == header.ICMPv4DstUnreachable && v4.Code() == header.ICMPv4FragmentationNeeded && v4.MTU() >= minMTU
+	default:
+		return v6.Type() == header.ICMPv6PacketTooBig && v6.MTU() >= minMTU
 	}
-	return toAddr(ip.DestinationAddress()),
-		protocol == header.ICMPv6ProtocolNumber && header.ICMPv6(payload).Type() == header.ICMPv6EchoReply
 }
 
 // denials counts denied packets, and remembers the recent flows.

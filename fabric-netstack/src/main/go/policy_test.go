@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"testing"
 	"time"
+
+	"gvisor.dev/gvisor/pkg/tcpip/header"
 )
 
 func TestRuleMatchesSourceProtocolAndPort(t *testing.T) {
@@ -55,6 +57,34 @@ func TestSendingDoesNotReopenARevokedUDPFlow(t *testing.T) {
 	for range 4 {
 		if now = now.Add(flowTimeout / 2); flows.pass(client, false, now) {
 			t.Error("a reply passed without a rule")
+		}
+	}
+}
+
+func TestOnlyAllowedPingsAndPathMTUsReachTheStack(t *testing.T) {
+	var n network
+	n.config.Store(&config{Rules: []rule{{[]netip.Prefix{netip.MustParsePrefix("10.0.0.1/32")}, []portRange{{"icmp", 0, 0}}}}})
+	for _, test := range []struct {
+		source string
+		kind   header.ICMPv4Type
+		code   header.ICMPv4Code
+		mtu    uint16
+		want   bool
+	}{
+		{"10.0.0.1", header.ICMPv4Echo, 0, 0, true},
+		{"10.0.0.2", header.ICMPv4Echo, 0, 0, false},
+		{"10.0.0.1", header.ICMPv4Timestamp, 0, 0, false},
+		{"10.0.0.2", header.ICMPv4DstUnreachable, header.ICMPv4FragmentationNeeded, minMTU, true},
+		{"10.0.0.2", header.ICMPv4DstUnreachable, header.ICMPv4FragmentationNeeded, minMTU - 1, false},
+	} {
+		ip := make(header.IPv4, 64)
+		ip.Encode(&header.IPv4Fields{TotalLength: 64, Protocol: 1, SrcAddr: fromAddr(netip.MustParseAddr(test.source))})
+		message := header.ICMPv4(ip.Payload())
+		message.SetType(test.kind)
+		message.SetCode(test.code)
+		message.SetMTU(test.mtu)
+		if n.accepts(ip) != test.want {
+			t.Errorf("wrong verdict for %+v", test)
 		}
 	}
 }

@@ -5,7 +5,9 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"gvisor.dev/gvisor/pkg/tcpip"
@@ -16,8 +18,11 @@ import (
 )
 
 const (
-	// backlog limits the incomplete handshakes of the node, and the connections of a port that await "accept".
+	// backlog limits the incomplete handshakes of a source, and the connections of a port that await "accept".
 	backlog = 1024
+
+	// orphanTimeout is how long a connection may stall after the JVM has closed it.
+	orphanTimeout = time.Minute
 
 	minReadBytes = 2 << 10
 	maxReadBytes = 64 << 10
@@ -66,6 +71,27 @@ func (n *network) reset(s *stream) {
 	s.endpoint.Close()
 }
 
+// resetOne aborts a connection ahead of the frames that it has yet to send.
+func (n *network) resetOne(port uint16, remote netip.AddrPort) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for s := range n.streams {
+		if s.local.Port() == port && s.remote == remote {
+			n.reset(s)
+		}
+	}
+}
+
+// countHandshakes changes the number of a source's incomplete handshakes, and returns it.
+func (n *network) countHandshakes(source netip.Addr, change int) int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.handshakes[source] += change; n.handshakes[source] == 0 {
+		delete(n.handshakes, source)
+	}
+	return n.handshakes[source]
+}
+
 func (n *network) backlogOf(port uint16) chan *stream {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -77,9 +103,14 @@ func (n *network) onSYN(request *tcp.ForwarderRequest) {
 	id := request.ID()
 	local := netip.AddrPortFrom(toAddr(id.LocalAddress), id.LocalPort)
 	remote := netip.AddrPortFrom(toAddr(id.RemoteAddress), id.RemotePort)
-	allowed := n.admit(flow{"tcp", remote.Addr(), local.Port()})
-	if waiting := n.backlogOf(local.Port()); !allowed || waiting == nil || len(waiting) == backlog {
-		request.Complete(allowed && waiting == nil)
+	if !n.admit(flow{"tcp", remote.Addr(), local.Port()}) {
+		request.Complete(false)
+		return
+	}
+	incomplete := n.countHandshakes(remote.Addr(), 1)
+	defer n.countHandshakes(remote.Addr(), -1)
+	if waiting := n.backlogOf(local.Port()); waiting == nil || len(waiting) == backlog || incomplete > backlog {
+		request.Complete(waiting == nil)
 		return
 	}
 	var events waiter.Queue
@@ -181,8 +212,11 @@ func (n *network) pipe(c client, s *stream) {
 	case !errors.Is(err, io.EOF):
 		// Let the client's writes fail, but deliver the data that has arrived.
 		c.CloseRead()
+		io.Copy(io.Discard, c)
 		<-received
 	}
+	timeout := tcpip.TCPUserTimeoutOption(orphanTimeout)
+	s.endpoint.SetSockOpt(&timeout)
 	s.Close()
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -212,12 +246,34 @@ func (s *stream) copyTo(c client) error {
 func (s *stream) copyFrom(c client) (err error) {
 	for frame := []byte(nil); err == nil; {
 		if frame, err = c.receive(frame); len(frame) > 0 {
-			_, err = s.Write(frame)
+			err = s.writeFor(c, frame)
 		} else if err == nil {
 			err = s.CloseWrite()
 		}
 	}
 	return err
+}
+
+// writeFor blocks while the remote end does not read, unless the client has disconnected in the meantime.
+func (s *stream) writeFor(c client, data []byte) error {
+	var probing sync.Mutex
+	for {
+		s.SetWriteDeadline(time.Now().Add(orphanTimeout))
+		written, err := s.Write(data)
+		if !os.IsTimeout(err) {
+			return err
+		}
+		data = data[written:]
+		// An empty write detects that, but waits for its turn while a connected client is not reading.
+		if probing.TryLock() {
+			go func() {
+				defer probing.Unlock()
+				if _, err := c.Write(nil); err != nil {
+					s.endpoint.Abort()
+				}
+			}()
+		}
+	}
 }
 
 // drain waits until all connections are closed and their data is acknowledged. A kernel does this after a process exits.

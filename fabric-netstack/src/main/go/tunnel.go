@@ -86,18 +86,17 @@ func (t *tunnel) Read(buffers [][]byte, sizes []int, offset int) (count int, err
 	return count, nil
 }
 
-// Write delivers decrypted packets. WireGuard has checked their IP version, length and source address.
+// Write delivers decrypted packets to the stack.
 func (t *tunnel) Write(buffers [][]byte, offset int) (int, error) {
 	coalescer := coalescers.Get().(*gro.GRO)
 	defer coalescers.Put(coalescer)
 	coalescer.Dispatcher = t.network
 	for _, data := range buffers {
 		data, family := data[offset:], header.IPv4ProtocolNumber
+		if !t.network.accepts(data) {
+			continue
+		}
 		if header.IPVersion(data) == header.IPv6Version {
-			// The JVM would take such a source for the IPv4 address of another node.
-			if header.IsV4MappedAddress(header.IPv6(data).SourceAddress()) {
-				continue
-			}
 			family = header.IPv6ProtocolNumber
 		}
 		packet := stack.NewPacketBuffer(stack.PacketBufferOptions{Payload: buffer.MakeWithData(data)})

@@ -10,11 +10,17 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.AclEntry;
+import java.nio.file.attribute.AclEntryFlag;
+import java.nio.file.attribute.AclEntryPermission;
+import java.nio.file.attribute.AclEntryType;
+import java.nio.file.attribute.AclFileAttributeView;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -38,9 +44,23 @@ public final class AtomicFiles {
         try {
             if (!Files.isDirectory(directory)) {
                 Files.createDirectories(directory, permissions(directory, OWNER_DIRECTORY));
+                restrictAclToOwner(directory);
             }
         } catch (IOException e) {
             throw withHint(directory, e);
+        }
+    }
+
+    /** Does for a directory on Windows what mode 0700 does elsewhere. */
+    public static void restrictAclToOwner(Path directory) throws IOException {
+        AclFileAttributeView acl = Files.getFileAttributeView(directory, AclFileAttributeView.class);
+        if (acl != null) {
+            acl.setAcl(List.of(AclEntry.newBuilder()
+                    .setType(AclEntryType.ALLOW)
+                    .setPrincipal(acl.getOwner())
+                    .setPermissions(AclEntryPermission.values())
+                    .setFlags(AclEntryFlag.FILE_INHERIT, AclEntryFlag.DIRECTORY_INHERIT)
+                    .build()));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.wgfabric.peer.netstack;
 
+import io.wgfabric.core.storage.AtomicFiles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -8,11 +9,6 @@ import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.AclEntry;
-import java.nio.file.attribute.AclEntryFlag;
-import java.nio.file.attribute.AclEntryPermission;
-import java.nio.file.attribute.AclEntryType;
-import java.nio.file.attribute.AclFileAttributeView;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -84,16 +80,7 @@ final class HelperProcess {
         Path directory = dataDirectory.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PARENT_BYTES
                 ? Files.createTempDirectory(DIRECTORY_PREFIX)
                 : Files.createTempDirectory(dataDirectory, DIRECTORY_PREFIX);
-        // A temporary directory has mode 0700, except on Windows.
-        AclFileAttributeView acl = Files.getFileAttributeView(directory, AclFileAttributeView.class);
-        if (acl != null) {
-            acl.setAcl(List.of(AclEntry.newBuilder()
-                    .setType(AclEntryType.ALLOW)
-                    .setPrincipal(acl.getOwner())
-                    .setPermissions(AclEntryPermission.values())
-                    .setFlags(AclEntryFlag.FILE_INHERIT)
-                    .build()));
-        }
+        AtomicFiles.restrictAclToOwner(directory);
         return directory;
     }
 

@@ -55,14 +55,20 @@ public final class Netstack implements Closeable {
         }
     }
 
+    /** @param sequence orders configurations, because the helper may still execute an interrupted request */
     private record Request(
             String op,
             int slot,
             int port,
             @Nullable Endpoint remote,
-            @Nullable NetstackConfig config) {
+            @Nullable NetstackConfig config,
+            long sequence) {
         Request(String op) {
-            this(op, 0, 0, null, null);
+            this(op, 0, null);
+        }
+
+        Request(String op, int port, @Nullable Endpoint remote) {
+            this(op, 0, port, remote, null, 0);
         }
     }
 
@@ -72,6 +78,7 @@ public final class Netstack implements Closeable {
     private volatile NetstackConfig config = NetstackConfig.EMPTY;
     private volatile Runnable exitListener = () -> {};
     private volatile @Nullable String closeReason;
+    private long sequence;
     private Deadline nextStart = Deadline.after(Duration.ZERO);
 
     /**
@@ -128,7 +135,7 @@ public final class Netstack implements Closeable {
 
     private void sendConfig() {
         try {
-            var unused = call(new Request("configure", 0, 0, null, config));
+            var unused = call(new Request("configure", 0, 0, null, config, ++sequence));
         } catch (IOException e) {
             LOGGER.log(Level.WARNING, "Cannot configure the network helper: {0}", e.getMessage());
             helper.kill();
@@ -138,7 +145,7 @@ public final class Netstack implements Closeable {
     /** Executes a UAPI request on a WireGuard interface, and zeroes it. The caller must zero the response. */
     public byte[] uapi(int slot, byte[] request) throws IOException {
         try {
-            return call(new Request("uapi", slot, 0, null, null), ByteBuffer.wrap(request));
+            return call(new Request("uapi", slot, 0, null, null, 0), ByteBuffer.wrap(request));
         } finally {
             Arrays.fill(request, (byte) 0);
         }
@@ -154,7 +161,7 @@ public final class Netstack implements Closeable {
      */
     public Set<InetSocketAddress> ownClientsOf(InetSocketAddress server) throws IOException {
         Set<InetSocketAddress> clients = new HashSet<>();
-        ByteBuffer result = ByteBuffer.wrap(call(new Request("clients", 0, 0, Endpoint.of(server), null)));
+        ByteBuffer result = ByteBuffer.wrap(call(new Request("clients", 0, Endpoint.of(server))));
         while (result.hasRemaining()) {
             clients.add(EndpointCodec.decode(result));
         }
@@ -169,7 +176,7 @@ public final class Netstack implements Closeable {
      */
     public Connection connect(Endpoint remote, Deadline deadline, Consumer<HelperChannel> onStart) throws IOException {
         requireRouteTo(remote.address());
-        HelperChannel channel = open(helper, new Request("connect", 0, 0, remote, null));
+        HelperChannel channel = open(helper, new Request("connect", 0, remote));
         onStart.accept(channel);
         try {
             return Connection.receive(channel, deadline);
@@ -182,16 +189,25 @@ public final class Netstack implements Closeable {
         }
     }
 
+    /** Resets a TCP connection, even if its channel is full. */
+    public void reset(int localPort, InetSocketAddress remote) {
+        try {
+            var unused = call(new Request("reset", localPort, Endpoint.of(remote)));
+        } catch (IOException e) {
+            LOGGER.log(Level.DEBUG, "Cannot reset a connection: {0}", e.getMessage());
+        }
+    }
+
     /** Asks for the next {@link Connection} to a port in {@link NetstackConfig#listeners}. */
     public HelperChannel accept(int port) throws IOException {
         requireOpen();
-        return open(helper, new Request("accept", 0, port, null, null));
+        return open(helper, new Request("accept", port, null));
     }
 
     /** Binds a UDP port. Each frame on the channel is an {@linkplain EndpointCodec endpoint} and a datagram. */
     public HelperChannel bindUdp(int port) throws IOException {
         requireOpen();
-        HelperChannel channel = open(helper, new Request("udp", 0, port, null, null));
+        HelperChannel channel = open(helper, new Request("udp", port, null));
         var unused = channel.receiveResult(Deadline.after(HelperProcess.TIMEOUT));
         return channel;
     }

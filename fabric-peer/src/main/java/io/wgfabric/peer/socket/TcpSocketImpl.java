@@ -265,7 +265,9 @@ final class TcpSocketImpl extends SocketImpl {
             listener.close();
             sockets.stopListening(localport);
         }
-        Optional.ofNullable(channel)
-                .ifPresent(options.get(SO_LINGER).equals(0) ? HelperChannel::abort : HelperChannel::close);
+        if (port != 0 && options.get(SO_LINGER).equals(0)) {
+            sockets.netstack().reset(localport, new InetSocketAddress(address, port));
+        }
+        Optional.ofNullable(channel).ifPresent(HelperChannel::close);
     }
 }
