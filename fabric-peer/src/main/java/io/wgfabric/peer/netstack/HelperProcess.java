@@ -66,11 +66,15 @@ final class HelperProcess {
             return helper;
         } catch (IOException e) {
             helper.kill();
-            throw new IOException(
-                    "the network helper failed to start (" + e.getMessage()
-                            + "); check that it belongs to this version and platform",
-                    e);
+            throw startFailure(e);
         }
+    }
+
+    private static IOException startFailure(IOException cause) {
+        return new IOException(
+                "the network helper failed to start (" + cause.getMessage()
+                        + "); check that it belongs to this version and platform",
+                cause);
     }
 
     private static Path createDirectory(Path dataDirectory) throws IOException {
@@ -93,7 +97,11 @@ final class HelperProcess {
         builder.environment()
                 .keySet()
                 .removeIf(name -> !name.matches("(?i)PATH|SystemRoot|GOGC|GOMEMLIMIT|GOMAXPROCS"));
-        return builder.start();
+        try {
+            return builder.start();
+        } catch (IOException e) {
+            throw startFailure(e);
+        }
     }
 
     private void monitor() {
