@@ -34,6 +34,7 @@
 
   <modules>
     <module>fabric-bom</module>
+    <module>fabric-netstack</module>
     <module>fabric-api</module>
     <module>fabric-core</module>
     <module>fabric-raft</module>
@@ -72,6 +73,12 @@
     <jacoco.skip>true</jacoco.skip>
     <!-- Set by the JaCoCo plugin; empty when coverage is disabled. -->
     <jacoco.argLine/>
+    <!-- The platforms for which fabric-netstack is built, such as host,linux-arm64. -->
+    <netstack.platforms>host</netstack.platforms>
+    <!-- Whether the build fails without a usable Go, instead of leaving the helper out. -->
+    <netstack.required>false</netstack.required>
+    <!-- The exact Go version, which Go downloads if necessary; empty means the installed one. -->
+    <netstack.toolchain/>
 
     <accp.version>2.5.0</accp.version>
     <android-wireguard.version>1.0.20260102</android-wireguard.version>
@@ -82,6 +89,7 @@
     <commonmark.version>0.27.0</commonmark.version>
     <dnsjava.version>3.7.1</dnsjava.version>
     <errorprone.version>2.42.0</errorprone.version>
+    <go.version>1.26.8</go.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>3.2.4</jackson.version>
     <jackson2.version>2.22.4</jackson2.version>
@@ -158,6 +166,11 @@
       <dependency>
         <groupId>io.wgfabric</groupId>
         <artifactId>javalin-adapter</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-netstack</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -680,6 +693,11 @@
     <!-- Adds what Maven Central requires, and compares the API with the last release; .ci/release runs it. -->
     <profile>
       <id>release</id>
+      <properties>
+        <netstack.platforms>linux-amd64,linux-arm64,darwin-amd64,darwin-arm64,windows-amd64,windows-arm64</netstack.platforms>
+        <netstack.required>true</netstack.required>
+        <netstack.toolchain>go${go.version}</netstack.toolchain>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -710,6 +728,7 @@
                 <includes>
                   <include>io.wgfabric.api</include>
                   <include>io.wgfabric.test</include>
+                  <include>io.wgfabric.peer.Fabric*</include>
                   <include>io.wgfabric.manager.EmbeddedManager*</include>
                   <include>io.wgfabric.manager.ManagerTlsConfig*</include>
                   <include>io.wgfabric.manager.http</include>
@@ -772,6 +791,9 @@
     <!-- mvn -Pdist -pl dist -am package -Dmaven.test.skip: builds the tarball and the Debian package in dist/target. -->
     <profile>
       <id>dist</id>
+      <properties>
+        <netstack.platforms>linux-amd64,linux-arm64</netstack.platforms>
+      </properties>
       <modules>
         <module>dist</module>
       </modules>

@@ -74,6 +74,47 @@
       </dependency>
       <dependency>
         <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-netstack</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-netstack</artifactId>
+        <version>${project.version}</version>
+        <classifier>linux-amd64</classifier>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-netstack</artifactId>
+        <version>${project.version}</version>
+        <classifier>linux-arm64</classifier>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-netstack</artifactId>
+        <version>${project.version}</version>
+        <classifier>darwin-amd64</classifier>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-netstack</artifactId>
+        <version>${project.version}</version>
+        <classifier>darwin-arm64</classifier>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-netstack</artifactId>
+        <version>${project.version}</version>
+        <classifier>windows-amd64</classifier>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-netstack</artifactId>
+        <version>${project.version}</version>
+        <classifier>windows-arm64</classifier>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
         <artifactId>fabric-peer</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -23,6 +23,11 @@
       <artifactId>fabric-agent</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-netstack</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
       <scope>test</scope>
