@@ -123,7 +123,8 @@ func (n *network) handle(c client) error {
 	return fmt.Errorf("unknown operation %q", r.Op)
 }
 
-// clientsOfParent returns the local endpoints of the JVM's own TCP connections to a server.
+// clientsOfParent returns the local endpoints of the JVM's own TCP connections to its server, if it has also accepted
+// them. One that is still in the backlog must not vouch for a closed connection from the same port.
 func clientsOfParent(server netip.AddrPort) ([]byte, error) {
 	parse := func(endpoint psnet.Addr) netip.AddrPort {
 		address, _ := netip.ParseAddr(endpoint.IP)
@@ -132,9 +133,16 @@ func clientsOfParent(server netip.AddrPort) ([]byte, error) {
 	var endpoints []byte
 	parent := int32(os.Getppid())
 	connections, err := psnet.ConnectionsPidWithoutUids("tcp", parent)
+	type socket struct{ local, remote netip.AddrPort }
+	own := map[socket]bool{}
 	for _, connection := range connections {
-		if connection.Pid == parent && parse(connection.Raddr) == server {
-			endpoints = appendEndpoint(endpoints, parse(connection.Laddr))
+		if connection.Pid == parent {
+			own[socket{parse(connection.Laddr), parse(connection.Raddr)}] = true
+		}
+	}
+	for s := range own {
+		if s.remote == server && own[socket{server, s.local}] {
+			endpoints = appendEndpoint(endpoints, s.local)
 		}
 	}
 	return endpoints, err

@@ -11,11 +11,13 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.peer.netstack.Deadline;
 import io.wgfabric.peer.node.UserspaceNode;
+import io.wgfabric.peer.proxy.OverlayProxySelector;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.ProxySelector;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
@@ -55,11 +57,13 @@ public final class FabricPeer implements Closeable {
     private final UserspaceNode node;
     private final SocketFactory socketFactory;
     private final ServerSocketFactory serverSocketFactory;
+    private final OverlayProxySelector proxySelector;
 
     private FabricPeer(UserspaceNode node) {
         this.node = node;
         socketFactory = new FabricSocketFactory(node.sockets(), null);
         serverSocketFactory = new FabricServerSocketFactory(node.sockets());
+        proxySelector = new OverlayProxySelector(node);
     }
 
     /** @param dataDirectory keeps the node's identity and private keys between runs; created with mode 0700 if missing */
@@ -163,12 +167,25 @@ public final class FabricPeer implements Closeable {
     }
 
     /**
+     * Returns a selector for {@link java.net.http.HttpClient.Builder#proxy} that sends all HTTP, HTTPS and WebSocket requests
+     * through the overlay. Its first use starts a proxy on a loopback port, which refuses other processes.
+     *
+     * <p>A request to an unreachable host, or to one outside the overlay, fails with an {@link IOException}. Limit the wait
+     * with the request's timeout, because the client's connect timeout may cover only the proxy. Once this peer is closed,
+     * the selector throws {@link java.io.UncheckedIOException}.
+     */
+    public ProxySelector proxySelector() {
+        return proxySelector;
+    }
+
+    /**
      * Closes all sockets, waits up to 2 s for their data to be delivered, and stops the helper. The node stays a member,
      * unless this object has joined with an ephemeral token. Idempotent.
      */
     @Override
     public void close() throws IOException {
         RUNNING.remove(this);
+        proxySelector.close();
         node.close();
     }
 

@@ -156,7 +156,7 @@ public final class Netstack implements Closeable {
     }
 
     /**
-     * Returns the local endpoints of this JVM's TCP connections to a server on the host. It lists all of the JVM's
+     * Returns the local endpoints of this JVM's TCP connections that its own server has accepted. It lists all of the JVM's
      * sockets, and may miss one while others are opened or closed.
      */
     public Set<InetSocketAddress> ownClientsOf(InetSocketAddress server) throws IOException {
