@@ -5,7 +5,9 @@ import io.wgfabric.agent.firewall.DropStatistics;
 import io.wgfabric.agent.firewall.FirewallConflictDetector;
 import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.PacketFilter;
+import io.wgfabric.agent.host.TunnelView;
 import io.wgfabric.agent.paths.PathReport;
+import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalSubnets;
 import io.wgfabric.agent.wireguard.ObservedPeerState;
@@ -113,13 +115,26 @@ public record LocalNodeStatus(
         if (interfaceName == null) {
             throw new IOException("cannot read the tunnel status: this node was set up without a WireGuard interface");
         }
-        Netmap netmap = netmap(store, identity);
         WireGuardBackend tunnel =
                 WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys());
-        ObservedWireGuardState actual = tunnel.read();
+        var denied =
+                new PacketFilter(new NftablesFirewall(), interfaceName).drops().recentlyDenied();
+        return read(
+                store,
+                new TunnelView(interfaceName, tunnel.description(), tunnel::read, PingProber::isAnswered, denied),
+                agentRunning,
+                probe);
+    }
+
+    /** Like {@link #read(LocalNodeStore, boolean, boolean)}, for a tunnel that need not be an interface of the host. */
+    public static LocalNodeStatus read(LocalNodeStore store, TunnelView tunnel, boolean agentRunning, boolean probe)
+            throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        Netmap netmap = netmap(store, identity);
+        ObservedWireGuardState actual = tunnel.interfaces().get();
         Supplier<PathReport> paths = () ->
                 store.hostSettings().pathReport().filter(report -> agentRunning).orElse(PathReport.INITIAL);
-        List<PeerStatus> peers = new PeerStatusReader(netmap, identity.node(), tunnel::read, paths).read(probe);
+        List<PeerStatus> peers = new PeerStatusReader(netmap, identity.node(), tunnel, paths).read(probe);
         return new LocalNodeStatus(
                 identity.cluster(),
                 identity.node(),
@@ -127,13 +142,13 @@ public record LocalNodeStatus(
                 identity.role(),
                 netmap.member(identity.node()).map(Member::addresses).orElse(List.of()),
                 netmap.revision(),
-                interfaceName,
-                tunnel.description(),
+                tunnel.interfaceName(),
+                tunnel.backend(),
                 actual.main().up(),
                 peers,
                 exit(store, netmap, actual, peers),
-                collectWarnings(store, netmap, identity, interfaceName),
-                new PacketFilter(new NftablesFirewall(), interfaceName).drops().recentlyDenied(),
+                collectWarnings(store, netmap, identity),
+                tunnel.denied(),
                 store.hostSettings().declinedRoutes(),
                 netmap.member(identity.node())
                         .map(self -> SubnetRouteFilter.unusableRoutes(netmap, self))
@@ -155,15 +170,18 @@ public record LocalNodeStatus(
                         .listenPort();
     }
 
-    private static List<String> collectWarnings(
-            LocalNodeStore store, Netmap netmap, IdentityStore.Identity identity, String interfaceName)
+    private static List<String> collectWarnings(LocalNodeStore store, Netmap netmap, IdentityStore.Identity identity)
             throws IOException {
-        List<String> messages = new ArrayList<>(warnings(netmap, interfaceName, LocalSubnets.attached()));
+        List<String> messages = new ArrayList<>();
         store.hostSettings()
                 .quarantineReason()
                 .ifPresent(reason -> messages.add("tunnels are down: this node is quarantined (" + reason + ")"));
         store.hostSettings().filterError().ifPresent(messages::add);
-        findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
+        String interfaceName = identity.interfaceName();
+        if (interfaceName != null) {
+            messages.addAll(0, warnings(netmap, interfaceName, LocalSubnets.attached()));
+            findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
+        }
         firewallConflicts(netmap, identity).stream()
                 .filter(conflict -> conflict.hook() == FirewallConflictDetector.Hook.FORWARD)
                 .forEach(conflict -> messages.add(conflict.text()));

@@ -1,6 +1,7 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.LocalNodeStatus.PeerStatus;
+import io.wgfabric.agent.host.TunnelView;
 import io.wgfabric.agent.paths.PathPhase;
 import io.wgfabric.agent.paths.PathReport;
 import io.wgfabric.agent.paths.PingProber;
@@ -15,7 +16,6 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.TunnelPath;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -48,16 +48,15 @@ final class PeerStatusReader {
 
     private final Netmap netmap;
     private final NodeId self;
-    private final Supplier<ObservedWireGuardState> interfaces;
+    private final TunnelView tunnel;
     private final Supplier<PathReport> reports;
     private final Map<NodeId, Double> roundTripMillis = new ConcurrentHashMap<>();
     private final Set<NodeId> unanswered = ConcurrentHashMap.newKeySet();
 
-    PeerStatusReader(
-            Netmap netmap, NodeId self, Supplier<ObservedWireGuardState> interfaces, Supplier<PathReport> reports) {
+    PeerStatusReader(Netmap netmap, NodeId self, TunnelView tunnel, Supplier<PathReport> reports) {
         this.netmap = netmap;
         this.self = self;
-        this.interfaces = interfaces;
+        this.tunnel = tunnel;
         this.reports = reports;
     }
 
@@ -95,18 +94,18 @@ final class PeerStatusReader {
 
     private void ping(PeerStatus peer, int attempts) {
         for (int i = 0; i < attempts && !roundTripMillis.containsKey(peer.node()); i++) {
-            try {
-                Duration roundTrip = PingProber.ping(peer.addresses().get(0).toInetAddress());
-                roundTripMillis.put(peer.node(), roundTrip.toNanos() / NANOS_PER_MILLI);
+            long start = System.nanoTime();
+            if (tunnel.ping().test(peer.addresses().get(0))) {
+                roundTripMillis.put(peer.node(), (System.nanoTime() - start) / NANOS_PER_MILLI);
                 unanswered.remove(peer.node());
-            } catch (IOException e) {
+            } else {
                 unanswered.add(peer.node());
             }
         }
     }
 
     private List<PeerStatus> observe() {
-        ObservedWireGuardState actual = interfaces.get();
+        ObservedWireGuardState actual = tunnel.interfaces().get();
         PathReport paths = reports.get();
         return netmap.agents().stream()
                 .filter(member -> !member.id().equals(self))

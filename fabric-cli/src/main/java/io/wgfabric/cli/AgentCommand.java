@@ -2,9 +2,11 @@ package io.wgfabric.cli;
 
 import static java.util.stream.Collectors.joining;
 
+import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.system.DefaultNodeName;
+import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.system.WireGuardPorts;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -13,10 +15,13 @@ import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.cli.support.ManagerAddressOption;
+import io.wgfabric.cli.userspace.UserspaceDaemon;
+import io.wgfabric.cli.userspace.UserspaceOptions;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.JoinResponse;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.SocketException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,12 +50,23 @@ abstract class AgentCommand implements Callable<Integer> {
     @Mixin
     ManagerAddressOption managerOption = new ManagerAddressOption();
 
+    @Mixin
+    UserspaceOptions userspaceOptions = new UserspaceOptions();
+
     /** Reads this command's options without picocli. Throws IllegalArgumentException if one is missing or malformed. */
     void readOptions(FastArgParser parser) {
         nodeOptions.readOptions(parser);
         logOptions.readOptions(parser);
         agentOptions.readOptions(parser);
         managerOption.readOptions(parser);
+        userspaceOptions.readOptions(parser);
+    }
+
+    /** Runs a userspace node, and prints the message once it listens. */
+    int runUserspace(LocalNodeStore store, UserspaceDaemon daemon, List<String> managers, String message)
+            throws IOException, InterruptedException {
+        Agent agent = daemon.start(managers, nodeOptions::println);
+        return agentOptions.supervise(store, agent, daemon, () -> nodeOptions.println(message), nodeOptions.out());
     }
 
     /** Parses the arguments after {@code fabric peer}. Needs at least one. Empty if only picocli can parse them. */
@@ -89,8 +105,13 @@ abstract class AgentCommand implements Callable<Integer> {
             footer = {
                 "  fabric peer join --token TOKEN",
                 "  fabric peer join --token TOKEN --name web-1 --interface wg7",
+                "  fabric peer join --token TOKEN --userspace --socks5 1080 --expose 80=8080",
             })
     static final class JoinCommand extends AgentCommand {
+        private static final String DEFAULT_INTERFACE = "wgf0";
+        private static final String USERSPACE_HINT =
+                "; or join with --userspace, which needs no privileges or interface";
+
         @Option(
                 names = "--token",
                 required = true,
@@ -107,7 +128,7 @@ abstract class AgentCommand implements Callable<Integer> {
                 names = "--interface",
                 paramLabel = "NAME",
                 description = "WireGuard interface name. Default: ${DEFAULT-VALUE}.")
-        private String interfaceName = "wgf0";
+        private String interfaceName = DEFAULT_INTERFACE;
 
         @Option(
                 names = "--advertise",
@@ -119,7 +140,8 @@ abstract class AgentCommand implements Callable<Integer> {
         @Option(
                 names = "--wireguard-port",
                 paramLabel = "PORT",
-                description = "UDP port for WireGuard. Default: 51820 or, if that is in use, a free port from 51830.")
+                description = "UDP port for WireGuard. Default: 51820 or, if that is in use, a free"
+                        + " port from 51830. With --userspace: any free port.")
         private @Nullable Integer wireguardPort;
 
         @Option(
@@ -147,8 +169,38 @@ abstract class AgentCommand implements Callable<Integer> {
         @Override
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
-            LocalNodeStore store = nodeOptions.store();
             NodeName nodeName = new NodeName(name == null ? DefaultNodeName.toNodeName("peer") : name);
+            return userspaceOptions.isEnabled() ? joinInUserspace(nodeName) : joinWithInterface(nodeName);
+        }
+
+        private int joinInUserspace(NodeName nodeName) throws IOException, InterruptedException {
+            if (!interfaceName.equals(DEFAULT_INTERFACE)) {
+                throw new IllegalArgumentException("a userspace peer has no interface; omit --interface");
+            }
+            LocalNodeStore store = nodeOptions.newUserspaceStore();
+            var ports = wireguardPort == null && sparePort == null ? null : WireGuardPorts.of(wireguardPort, sparePort);
+            try (var daemon = new UserspaceDaemon(store, userspaceOptions, ports)) {
+                JoinResponse response = daemon.node()
+                        .join(token, nodeName, advertise, managerOption.addressStrings(), nodeOptions::progress);
+                daemon.saveListeners();
+                String message = joinMessage(response, "in userspace").stripTrailing();
+                if (setupOnly.isEnabled()) {
+                    nodeOptions.println(message);
+                    return 0;
+                }
+                if (response.node().ephemeral()) {
+                    daemon.node().leaveOnClose();
+                }
+                return runUserspace(store, daemon, List.of(), message);
+            }
+        }
+
+        private int joinWithInterface(NodeName nodeName) throws IOException, InterruptedException {
+            userspaceOptions.requireUnused();
+            if (!System.getProperty("os.name").equals("Linux")) {
+                throw new IOException("a WireGuard interface requires Linux; join with --userspace instead");
+            }
+            LocalNodeStore store = nodeOptions.store();
             var ports = WireGuardPorts.choose(wireguardPort, sparePort, interfaceName, nodeOptions::progress);
             List<String> managers = managerOption.addressStrings();
             var options = new JoinClient.JoinOptions(
@@ -161,33 +213,44 @@ abstract class AgentCommand implements Callable<Integer> {
                     advertise,
                     null,
                     managers);
-            JoinResponse response = JoinClient.join(store, options, nodeOptions::progress);
+            JoinResponse response;
+            try {
+                response = JoinClient.join(store, options, nodeOptions::progress);
+            } catch (NetworkConfigException e) {
+                // A userspace peer could not bind an occupied port either.
+                throw e.getCause() instanceof SocketException
+                        ? e
+                        : new NetworkConfigException(e.getMessage() + USERSPACE_HINT, e);
+            }
             PrintWriter out = nodeOptions.out();
-            out.print(joinMessage(response));
+            out.print(joinMessage(response, "on " + interfaceName));
             out.flush();
             return setupOnly.isEnabled()
                     ? 0
                     : agentOptions.runAgent(store, List.of(), response.node().ephemeral(), out);
         }
 
-        private String joinMessage(JoinResponse response) {
+        private static String joinMessage(JoinResponse response, String location) {
             String name = response.node().name().text();
             String addresses =
                     response.node().addresses().stream().map(Address::toString).collect(joining(" and "));
             String pending = "This node is pending approval and cannot connect yet. An"
                     + " operator must run: fabric node approve ";
-            return "Joined cluster " + response.cluster() + " as " + name + " with " + addresses + " on "
-                    + interfaceName + ".\n" + (response.node().isPending() ? pending + name + "\n" : "");
+            return "Joined cluster " + response.cluster() + " as " + name + " with " + addresses + " " + location
+                    + ".\n" + (response.node().isPending() ? pending + name + "\n" : "");
         }
     }
 
     @Command(
             name = "run",
             description = "Run the agent of a peer that has already joined. The"
-                    + " tunnel comes up even if no manager is reachable.",
+                    + " tunnel comes up even if no manager is reachable."
+                    + " A userspace peer remembers --socks5, --http-proxy, --forward and --expose."
+                    + " Pass one to replace its stored values, or with 'none' to remove them.",
             footer = {
                 "  fabric peer run --data /srv/fabric",
                 "  fabric peer run --manager m9.example.net   if all known managers are gone",
+                "  fabric peer run --socks5 none --forward 5432=db-1:5432",
             })
     static final class RunCommand extends AgentCommand {
         @Override
@@ -195,6 +258,17 @@ abstract class AgentCommand implements Callable<Integer> {
             logOptions.apply();
             LocalNodeStore store = nodeOptions.store();
             IdentityStore.Identity identity = store.identity();
+            if (identity.runsInUserspace()) {
+                try (var daemon = new UserspaceDaemon(store, userspaceOptions, null)) {
+                    daemon.saveListeners();
+                    return runUserspace(
+                            store,
+                            daemon,
+                            managerOption.addressStrings(),
+                            "Starting node " + identity.name() + " on a userspace network stack.");
+                }
+            }
+            userspaceOptions.requireUnused();
             nodeOptions.println("Starting node " + identity.name() + " on " + identity.interfaceName() + ".");
             return agentOptions.runAgent(store, managerOption.addressStrings(), false, nodeOptions.out());
         }

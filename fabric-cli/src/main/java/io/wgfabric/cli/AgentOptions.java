@@ -4,6 +4,7 @@ import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.ClusterLeaveClient;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.cli.support.FastArgParser;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.System.Logger;
@@ -35,6 +36,18 @@ final class AgentOptions {
     int runAgent(LocalNodeStore store, List<String> managers, boolean leaveOnStop, PrintWriter out)
             throws IOException, InterruptedException {
         Agent agent = Agent.start(store, managers);
+        Closeable shutdown = () -> {
+            agent.close();
+            if (leaveOnStop) {
+                leave(store);
+            }
+        };
+        return supervise(store, agent, shutdown, () -> {}, out);
+    }
+
+    /** Waits until the process is stopped or the node is removed. {@code shutdown} runs when the process exits. */
+    int supervise(LocalNodeStore store, Agent agent, Closeable shutdown, Runnable onReady, PrintWriter out)
+            throws InterruptedException {
         if (metricsFile != null) {
             agent.exportMetrics(metricsFile);
         }
@@ -43,14 +56,16 @@ final class AgentOptions {
                 command -> command instanceof PeerCommand.StatusCommand status && status.bindTo(store));
         Runnable stop = () -> {
             stopCommandServer.run();
-            agent.close();
-            if (leaveOnStop) {
-                leave(store);
+            try {
+                shutdown.close();
+            } catch (IOException e) {
+                LOGGER.log(Level.WARNING, "Failed to stop the node cleanly: {0}", e.getMessage());
             }
             // A requested shutdown is not a failure, so override the JVM's signal exit status.
             Runtime.getRuntime().halt(0);
         };
         Runtime.getRuntime().addShutdownHook(new Thread(stop, "fabric-stop"));
+        onReady.run();
         agent.awaitRemoval()
                 .ifPresent(reason ->
                         out.println("This node is no longer a cluster member: " + reason + ". Its interface is down."));

@@ -9,6 +9,7 @@ import io.wgfabric.cli.LocalCliSocketConnection.Frame;
 import io.wgfabric.cli.LocalCliSocketConnection.FrameType;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.support.ApiClientOptions;
+import io.wgfabric.cli.support.PeerDataDirectory;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.core.wire.BuildVersion;
@@ -118,7 +119,7 @@ public final class FabricMain {
         Path dataDir = dataOption == null ? null : Path.of(dataOption);
         boolean local = arguments.get(0).equals("peer")
                 || ApiClientOptions.operatorFile(optionValue(arguments, "--context"), dataDir) == null;
-        return local ? NodeDataFileName.COMMAND_SOCKET.in(ApiClientOptions.resolveDataDir(dataDir)) : null;
+        return local ? NodeDataFileName.COMMAND_SOCKET.in(PeerDataDirectory.find(dataDir)) : null;
     }
 
     private static @Nullable String optionValue(List<String> arguments, String name) {

@@ -18,9 +18,10 @@ import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TextTable;
-import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.cli.support.PeerDataDirectory;
+import io.wgfabric.cli.userspace.NodeStatusClient;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -82,6 +83,23 @@ final class PeerCommand {
                         .toList();
     }
 
+    /** Returns whether the node in a data directory is known to be stopped. */
+    static boolean isStopped(LocalNodeStore store) throws IOException {
+        return runsInUserspace(store)
+                ? new NodeStatusClient(store).isStopped()
+                : LocalCliSocketServer.isStopped(store.directory());
+    }
+
+    static LocalNodeStatus readStatus(LocalNodeStore store, boolean agentRunning, boolean probe) throws IOException {
+        return runsInUserspace(store)
+                ? new NodeStatusClient(store).status(agentRunning, probe)
+                : LocalNodeStatus.read(store, agentRunning, probe);
+    }
+
+    private static boolean runsInUserspace(LocalNodeStore store) throws IOException {
+        return store.hasJoined() && store.identity().runsInUserspace();
+    }
+
     /** Options and output streams shared by the commands that act on the local node's data directory. */
     static final class LocalNodeOptions {
         @Spec(Spec.Target.MIXEE)
@@ -90,11 +108,16 @@ final class PeerCommand {
         @Option(
                 names = "--data",
                 paramLabel = "DIR",
-                description = "Data directory of the node (env FABRIC_DATA). Default: /var/lib/fabric.")
+                description = "Data directory of the node (env FABRIC_DATA). Default: /var/lib/fabric,"
+                        + " or ~/.local/state/fabric for an unprivileged userspace peer.")
         private @Nullable Path dataDir;
 
         LocalNodeStore store() {
-            return new LocalNodeStore(ApiClientOptions.resolveDataDir(dataDir));
+            return new LocalNodeStore(PeerDataDirectory.find(dataDir));
+        }
+
+        LocalNodeStore newUserspaceStore() throws IOException {
+            return new LocalNodeStore(PeerDataDirectory.forUserspaceJoin(dataDir));
         }
 
         /** Returns the store of this host's agent, which a manager keeps in a subdirectory. */
@@ -158,12 +181,12 @@ final class PeerCommand {
         @Override
         public Integer call() throws IOException {
             LocalNodeStore store = runningNode == null ? nodeOptions.store() : runningNode;
-            boolean stopped =
-                    store.identity().role() == NodeRole.PEER && LocalCliSocketServer.isStopped(store.directory());
-            LocalNodeStatus observed = LocalNodeStatus.read(store, !stopped, probe);
+            boolean stopped = store.identity().role() == NodeRole.PEER && isStopped(store);
+            LocalNodeStatus observed = readStatus(store, !stopped, probe);
             LocalNodeStatus status = stopped
-                    ? observed.withWarning(
-                            "the agent is not running, so this node gets no updates; start it with 'fabric peer run'")
+                    ? observed.withWarning("the agent is not running, so this node "
+                            + (runsInUserspace(store) ? "passes no traffic" : "gets no updates")
+                            + "; start it with 'fabric peer run'")
                     : observed;
             printer.printValue(status, () -> format(status, Instant.now(), printer.isWide()));
             return 0;
@@ -310,6 +333,10 @@ final class PeerCommand {
         public Integer call() throws IOException {
             LocalNodeStore store = nodeOptions.agentStore();
             IdentityStore.Identity identity = store.identity();
+            if (identity.runsInUserspace()) {
+                throw new IOException("a userspace peer uses routes but cannot serve them; publish single ports with "
+                        + "'fabric peer run --expose PORT=HOST:PORT', or advertise from another node");
+            }
             boolean hub = routes.contains("hub");
             List<String> subnets = NodeCommand.noneToEmpty(routes).stream()
                     .filter(route -> !route.equals("hub"))
@@ -441,7 +468,13 @@ final class PeerCommand {
             LocalNodeStore store = nodeOptions.store();
             if (node.equals("off")) {
                 ExitNodeSelector.clear(store);
-                nodeOptions.println("Exit node disabled; this host uses its own default route.");
+                nodeOptions.println(
+                        runsInUserspace(store)
+                                ? "Exit node disabled; this peer no longer reaches the internet."
+                                : "Exit node disabled; this host uses its own default route.");
+            } else if (runsInUserspace(store)) {
+                nodeOptions.println("This peer's proxies and forwards now reach the internet through "
+                        + ExitNodeSelector.select(store, node).name() + ". The host's other traffic is unaffected.");
             } else {
                 nodeOptions.println("Internet traffic now goes through "
                         + ExitNodeSelector.select(store, node).name()
@@ -469,6 +502,10 @@ final class PeerCommand {
         public Integer call() throws IOException {
             if (!setting.equals("on") && !setting.equals("off")) {
                 throw new IllegalArgumentException("the hosts-file setting must be 'on' or 'off'");
+            }
+            if (runsInUserspace(nodeOptions.store())) {
+                throw new IOException("a userspace peer never changes /etc/hosts or the system resolver; let "
+                        + "its proxy resolve node names, e.g. with a socks5h:// URL");
             }
             nodeOptions.store().hostSettings().saveDnsEnabled(setting.equals("on"));
             nodeOptions.println(
@@ -524,6 +561,9 @@ final class PeerCommand {
         }
 
         private static void forceLeave(LocalNodeStore store) throws IOException {
+            if (runsInUserspace(store) && !isStopped(store)) {
+                throw new IOException("this userspace peer is running; stop it first");
+            }
             if (LocalCliSocketServer.isListening(store.directory())) {
                 throw new IOException("the agent is running and would bring the tunnel back"
                         + " up; stop it first: systemctl stop fabric-agent");

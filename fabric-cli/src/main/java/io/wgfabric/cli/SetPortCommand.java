@@ -10,6 +10,7 @@ import io.wgfabric.agent.system.WireGuardPorts;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
+import io.wgfabric.cli.userspace.NodeStatusClient;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ApiRequests.UpdateEndpointsRequest;
@@ -56,36 +57,49 @@ final class SetPortCommand implements Callable<Integer> {
         WireGuardPorts ports = WireGuardPorts.of(port, sparePort);
         LocalNodeStore store = nodeOptions.agentStore();
         IdentityStore.Identity identity = store.identity();
-        if (identity.interfaceName() == null) {
+        if (identity.interfaceName() == null && !identity.runsInUserspace()) {
             throw new IOException("this manager runs without WireGuard (--no-tunnel), so it has no port to change");
         }
         Netmap netmap = LocalNodeStatus.netmap(store, identity);
         Netmap.Member self = netmap.member(identity.node())
                 .orElseThrow(() -> new IOException("this node is not an active member; see 'fabric node list'"));
-        requireUsable(ports, netmap, self, LocalNodeStatus.listenPort(store));
+        requireUsable(ports, netmap, self, heldPorts(store));
 
-        boolean stopped = LocalCliSocketServer.isStopped(nodeOptions.store().directory());
+        boolean stopped = PeerCommand.isStopped(nodeOptions.store());
         if (stopped) {
             save(store, ports);
         } else {
             saveAndPublish(store, ports);
             awaitListening(store);
             // This pings the peers in use. Those with a static path learn the new port only from a packet.
-            var unused = LocalNodeStatus.read(store, true, false);
+            var unused = PeerCommand.readStatus(store, true, false);
         }
         nodeOptions.println("Node " + self.name() + " uses UDP ports " + ports + (stopped ? " from its next start" : "")
                 + ". Allow them in your firewall.");
         return 0;
     }
 
-    private static void requireUsable(WireGuardPorts ports, Netmap netmap, Netmap.Member self, int listenPort)
+    private static int listenPort(LocalNodeStore store) throws IOException {
+        return store.identity().runsInUserspace()
+                ? new NodeStatusClient(store).listenPort()
+                : LocalNodeStatus.listenPort(store);
+    }
+
+    /** Returns the ports that the node itself occupies. A userspace node also reserves its spare port. */
+    private static List<Integer> heldPorts(LocalNodeStore store) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        int main = listenPort(store);
+        return main != 0 && identity.runsInUserspace() ? List.of(main, identity.sparePort()) : List.of(main);
+    }
+
+    private static void requireUsable(WireGuardPorts ports, Netmap netmap, Netmap.Member self, List<Integer> heldPorts)
             throws IOException {
         GatewaySettings gateways = netmap.gateways();
         if (gateways != null && self.isGateway() && ports.contains(gateways.port())) {
             throw new IOException("this gateway listens for devices on port " + gateways.port() + "; choose another");
         }
         for (int candidate : List.of(ports.main(), ports.spare())) {
-            if (candidate != listenPort && !UdpPortAvailabilityChecker.isFree(candidate)) {
+            if (!heldPorts.contains(candidate) && !UdpPortAvailabilityChecker.isFree(candidate)) {
                 throw new IOException("UDP port " + candidate + " is in use; choose another"
                         + (candidate == ports.spare() ? " with --spare-port" : ""));
             }
@@ -117,7 +131,7 @@ final class SetPortCommand implements Callable<Integer> {
 
     private void awaitListening(LocalNodeStore store) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        while (LocalNodeStatus.listenPort(store) != port) {
+        while (listenPort(store) != port) {
             if (System.nanoTime() - deadline > 0) {
                 throw new IOException(
                         "port " + port + " is set, but the interface does not use it yet; run 'fabric doctor'");

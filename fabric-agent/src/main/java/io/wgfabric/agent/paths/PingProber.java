@@ -2,7 +2,6 @@ package io.wgfabric.agent.paths;
 
 import io.wgfabric.api.net.Address;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.time.Duration;
 
 /**
@@ -17,20 +16,10 @@ public final class PingProber {
 
     private PingProber() {}
 
-    /** Sends one ping and returns the round-trip time, or throws if there is no reply within 2 s. */
-    public static Duration ping(InetAddress address) throws IOException {
-        long start = System.nanoTime();
-        if (!address.isReachable((int) TIMEOUT.toMillis())) {
-            throw new IOException("ping timed out");
-        }
-        return Duration.ofNanos(System.nanoTime() - start);
-    }
-
     /** Sends one ping and returns whether it was answered. */
     public static boolean isAnswered(Address address) {
         try {
-            var unused = ping(address.toInetAddress());
-            return true;
+            return address.toInetAddress().isReachable((int) TIMEOUT.toMillis());
         } catch (IOException e) {
             return false;
         }

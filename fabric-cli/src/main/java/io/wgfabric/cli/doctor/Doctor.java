@@ -13,6 +13,7 @@ import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
 import io.wgfabric.cli.doctor.NodeHealthChecks.InterfaceState;
 import io.wgfabric.cli.doctor.NodeHealthChecks.PortOwner;
 import io.wgfabric.cli.doctor.NodeHealthChecks.UnderlayPath;
+import io.wgfabric.cli.userspace.NodeStatusClient;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
@@ -113,8 +114,13 @@ final class Doctor {
     }
 
     private void checkHost(LocalNodeInfo installation) {
-        add(HostPrerequisiteChecks.checkPrivileges(HostFactsCollector.privileges(), installation.hasTunnel()));
-        if (installation.hasTunnel()) {
+        boolean userspace = installation.runsInUserspace();
+        add(
+                userspace
+                        ? DiagnosticResult.ok("root", "this peer runs in userspace, so it needs no root privileges")
+                        : HostPrerequisiteChecks.checkPrivileges(
+                                HostFactsCollector.privileges(), installation.hasTunnel()));
+        if (installation.hasTunnel() && !userspace) {
             var capabilities = WireGuardBackendFactory.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
             findings.addAll(HostPrerequisiteChecks.checkPrograms(capabilities));
             if (!capabilities.hasKernelSupport()
@@ -185,6 +191,9 @@ final class Doctor {
             if (settings != null) {
                 checkManagerPorts(settings, installation);
             }
+            if (identity.runsInUserspace()) {
+                add(checkUserspaceAgent(new NodeStatusClient(node), installation.startCommand()));
+            }
             // The agent of a quarantined node deletes its interfaces on purpose.
             if (identity.interfaceName() != null
                     && node.netmapFile().read().isPresent()
@@ -199,6 +208,24 @@ final class Doctor {
             }
         } catch (IOException | RuntimeException e) {
             add(DiagnosticResult.failed("node", "cannot read the node's files", String.valueOf(e.getMessage())));
+        }
+    }
+
+    private static DiagnosticResult checkUserspaceAgent(NodeStatusClient agent, String startCommand) {
+        try {
+            if (agent.isStopped()) {
+                return DiagnosticResult.failed(
+                        "agent",
+                        "the agent is not running, so this node passes no traffic",
+                        "start it: " + startCommand);
+            }
+            int port = agent.listenPort();
+            return port == 0
+                    ? DiagnosticResult.warning(
+                            "agent", "the agent is running, but its tunnel is down", "see the agent's log")
+                    : DiagnosticResult.ok("agent", "WireGuard runs in userspace on " + port + "/udp");
+        } catch (IOException e) {
+            return DiagnosticResult.warning("agent", "cannot check the tunnel", String.valueOf(e.getMessage()));
         }
     }
 

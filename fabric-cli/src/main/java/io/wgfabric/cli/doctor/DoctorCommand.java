@@ -65,7 +65,10 @@ public final class DoctorCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         List<DiagnosticResult> findings = from == null
                 ? Doctor.diagnose(
-                        client.dataDir(), client.operatorFile(), client.hasExplicitContext(), InstantSource.system())
+                        client.nodeDataDir(),
+                        client.operatorFile(),
+                        client.hasExplicitContext(),
+                        InstantSource.system())
                 : diagnosePair(from, to);
         printer.print(toJson(findings), () -> format(findings));
         return findings.stream().anyMatch(finding -> finding.severity() == Severity.FAILED) ? 1 : 0;

@@ -19,6 +19,7 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.WatchService;
+import java.nio.file.attribute.PosixFileAttributeView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -110,7 +111,7 @@ final class HostFactsCollector {
     static List<FileMode> fileModes(List<Path> paths) throws IOException {
         List<FileMode> modes = new ArrayList<>();
         for (Path path : paths) {
-            if (Files.exists(path)) {
+            if (Files.exists(path) && Files.getFileAttributeView(path, PosixFileAttributeView.class) != null) {
                 modes.add(new FileMode(path, Files.isDirectory(path), Files.getPosixFilePermissions(path)));
             }
         }

@@ -37,6 +37,15 @@ record LocalNodeInfo(
         return settings == null || settings.tunnel();
     }
 
+    boolean runsInUserspace() {
+        try {
+            return node != null && node.identity().runsInUserspace();
+        } catch (IOException e) {
+            // The node's own checks report this.
+            return false;
+        }
+    }
+
     String startCommand() {
         return "fabric " + (settings == null ? "peer run" : "server run") + " --data " + dataDir;
     }

@@ -11,6 +11,7 @@ import io.wgfabric.agent.relay.RelayStatus;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
+import io.wgfabric.cli.userspace.NodeStatusClient;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ApiProblemType;
@@ -95,17 +96,22 @@ final class MembershipChecks {
     private Optional<DiagnosticResult> checkTunnels(IdentityStore.Identity identity, StatusResponse cluster)
             throws IOException {
         String interfaceName = identity.interfaceName();
-        if (interfaceName == null || !HostFactsCollector.hasInterface(interfaceName)) {
+        var agent = new NodeStatusClient(store);
+        boolean userspace = identity.runsInUserspace();
+        boolean isUp =
+                userspace ? agent.canPing() : interfaceName != null && HostFactsCollector.hasInterface(interfaceName);
+        if (!isUp) {
             return Optional.empty();
         }
         Netmap netmap = LocalNodeStatus.netmap(store, identity);
-        if (LocalNodeStatus.findRouteLeak(netmap, identity.node()).isPresent()) {
+        if (!userspace && LocalNodeStatus.findRouteLeak(netmap, identity.node()).isPresent()) {
             return Optional.empty();
         }
         Map<NodeId, Boolean> expected = expectedToAnswer(
                 cluster, identity.role() == NodeRole.MGMT ? api.listNodes().value() : List.of());
         return netmap.member(identity.node())
-                .flatMap(self -> TunnelCheck.run(self, netmap.agents(), expected, PingProber::isAnswered));
+                .flatMap(self -> TunnelCheck.run(
+                        self, netmap.agents(), expected, userspace ? agent::ping : PingProber::isAnswered));
     }
 
     /** Returns whether each node is online and runs WireGuard, where that is known. A peer cannot list the nodes. */

@@ -86,6 +86,11 @@ public final class ApiClientOptions {
         return resolveDataDir(dataDir);
     }
 
+    /** Like {@link #dataDir}, but also finds this user's userspace peer. */
+    public Path nodeDataDir() {
+        return PeerDataDirectory.find(dataDir);
+    }
+
     public static Path resolveDataDir(@Nullable Path explicit) {
         if (explicit != null) {
             return explicit;

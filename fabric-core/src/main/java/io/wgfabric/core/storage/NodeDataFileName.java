@@ -10,6 +10,7 @@ public enum NodeDataFileName {
     IDENTITY("node.json"),
     COMMAND_SOCKET("command.sock"),
     KEY_SOCKET("key.sock"),
+    STATUS_SOCKET("status.sock"),
     PENDING_JOIN("joining.json"),
     WIREGUARD_KEYS("wireguard.json"),
     PRESHARED_KEYS("preshared.json"),
@@ -26,6 +27,7 @@ public enum NodeDataFileName {
     ROUTES_WITHOUT_SNAT("no-snat.json"),
     DECLINED_ROUTES("declined.json"),
     DNS("names.json"),
+    LISTENERS("listeners.json"),
     QUARANTINE("outside.json"),
     FILTER_ERROR("filter-error.json"),
     PATHS("paths.json");

@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * absent, and the agent recreates them as after a reboot. Thread-safe.
  */
 final class NetstackBackend implements WireGuardBackend {
+    static final String DESCRIPTION = "netstack";
+
     /** Keeps a request well below the size limit of {@link UapiCodec}. */
     private static final int MAX_PEERS_PER_REQUEST = 64;
 
@@ -73,6 +75,11 @@ final class NetstackBackend implements WireGuardBackend {
         } catch (IOException e) {
             throw new NetworkConfigException(String.valueOf(e.getMessage()), e);
         }
+        return observe();
+    }
+
+    /** Reads the interfaces without restarting the helper, which only the agent may do. */
+    synchronized ObservedWireGuardState observe() {
         return new ObservedWireGuardState(
                 readInterface(ObservedWireGuardState.MAIN), readInterface(ObservedWireGuardState.SPARE));
     }
@@ -185,7 +192,7 @@ final class NetstackBackend implements WireGuardBackend {
 
     @Override
     public String description() {
-        return "netstack";
+        return DESCRIPTION;
     }
 
     private final class LinkChangeApplier implements WireGuardChange.LinkVisitor {
@@ -216,6 +223,10 @@ final class NetstackBackend implements WireGuardBackend {
 
         @Override
         public void setListenPort(WireGuardChange.SetListenPort change) {
+            if (change.slot() == ObservedWireGuardState.MAIN && link(change).port != 0) {
+                // The node is moving to other ports.
+                ports.releaseAll();
+            }
             ports.release(change.port());
             set(change, UapiCodec.encodeListenPort(change.port()));
             link(change).port = change.port();

@@ -2,6 +2,7 @@ package io.wgfabric.peer.node;
 
 import io.wgfabric.agent.HostSettingsStore;
 import io.wgfabric.agent.firewall.DropReason;
+import io.wgfabric.agent.firewall.DropStatistics;
 import io.wgfabric.agent.firewall.PacketFilterStatus;
 import io.wgfabric.agent.host.HostNetwork;
 import io.wgfabric.agent.host.PortSharing;
@@ -22,6 +23,7 @@ import io.wgfabric.peer.netstack.NetstackConfig.Rule;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -95,6 +97,20 @@ final class NetstackHost implements HostNetwork {
         } catch (IOException e) {
             return Map.of();
         }
+    }
+
+    /** Returns the TCP and UDP connections that the access policy has recently denied. Thread-safe. */
+    List<DropStatistics.DeniedConnection> recentlyDenied() throws IOException {
+        return netstack.statistics().recentlyDenied().stream()
+                .filter(flow -> flow.port() != 0)
+                .flatMap(flow -> netstack.config().addresses().stream()
+                        .filter(own -> own.isV4() == flow.from().isV4())
+                        .limit(1)
+                        .map(own -> new DropStatistics.DeniedConnection(
+                                flow.from(), own, PortRange.parse(flow.protocol() + "/" + flow.port()))))
+                .sorted(Comparator.comparing(DropStatistics.DeniedConnection::from)
+                        .thenComparing(Object::toString))
+                .toList();
     }
 
     @Override

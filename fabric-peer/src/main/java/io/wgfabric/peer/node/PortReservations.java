@@ -65,9 +65,13 @@ final class PortReservations implements Closeable {
         Optional.ofNullable(sockets.remove(port)).ifPresent(DatagramSocket::close);
     }
 
+    synchronized void releaseAll() {
+        List.copyOf(sockets.keySet()).forEach(this::release);
+    }
+
     @Override
     public synchronized void close() {
         closed = true;
-        List.copyOf(sockets.keySet()).forEach(this::release);
+        releaseAll();
     }
 }

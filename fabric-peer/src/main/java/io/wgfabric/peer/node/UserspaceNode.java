@@ -7,7 +7,10 @@ import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.dns.InProcessResolver;
+import io.wgfabric.agent.host.TunnelView;
 import io.wgfabric.agent.system.WireGuardPorts;
+import io.wgfabric.agent.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
@@ -40,6 +43,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UserspaceNode implements Closeable {
     private static final Logger LOGGER = System.getLogger(UserspaceNode.class.getName());
+
+    private static final String INTERFACE_NAME = "userspace";
+
+    /** The tunnel of a node that is not running. */
+    public static final TunnelView STOPPED_TUNNEL = new TunnelView(
+            INTERFACE_NAME,
+            NetstackBackend.DESCRIPTION,
+            () -> new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent()),
+            address -> false,
+            List.of());
 
     private final LocalNodeStore store;
     private final DirectoryLock lock;
@@ -134,6 +147,11 @@ public final class UserspaceNode implements Closeable {
 
     public Agent agent() {
         return Objects.requireNonNull(agent, "the node is not started");
+    }
+
+    public TunnelView tunnel() throws IOException {
+        return new TunnelView(
+                INTERFACE_NAME, backend.description(), backend::observe, host::ping, host.recentlyDenied());
     }
 
     public Netstack netstack() {

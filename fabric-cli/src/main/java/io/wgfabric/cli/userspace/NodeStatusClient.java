@@ -1,0 +1,82 @@
+package io.wgfabric.cli.userspace;
+
+import io.wgfabric.agent.LocalNodeStatus;
+import io.wgfabric.agent.LocalNodeStore;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.core.storage.DirectoryLock;
+import io.wgfabric.core.storage.NodeDataFileName;
+import io.wgfabric.peer.node.UserspaceNode;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.util.Objects;
+
+/** Queries a userspace node through its {@link NodeStatusServer}. Thread-safe. */
+public final class NodeStatusClient {
+    private final LocalNodeStore store;
+
+    public NodeStatusClient(LocalNodeStore store) {
+        this.store = store;
+    }
+
+    /** Returns whether neither an agent nor an application runs the node. */
+    public boolean isStopped() throws IOException {
+        try (DirectoryLock lock = DirectoryLock.tryAcquire(store.directory()).orElse(null)) {
+            return lock != null;
+        }
+    }
+
+    /** Returns the node's status; see {@link LocalNodeStatus#read}. */
+    public LocalNodeStatus status(boolean agentRunning, boolean probe) throws IOException {
+        return agentRunning
+                ? Objects.requireNonNull(
+                        query(new NodeStatusServer.Query(true, probe, null)).status())
+                : LocalNodeStatus.read(store, UserspaceNode.STOPPED_TUNNEL, false, false);
+    }
+
+    /** Returns WireGuard's UDP port, or 0 if the tunnel is down. */
+    public int listenPort() throws IOException {
+        return isStopped()
+                ? 0
+                : query(new NodeStatusServer.Query(false, false, null)).listenPort();
+    }
+
+    /** Returns whether the node answers queries and its tunnel is up. */
+    public boolean canPing() {
+        try {
+            return listenPort() != 0;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    public boolean ping(Address address) {
+        try {
+            return query(new NodeStatusServer.Query(false, false, address)).pingAnswered();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private NodeStatusServer.Response query(NodeStatusServer.Query query) throws IOException {
+        try (SocketChannel channel = connect()) {
+            NodeStatusServer.send(channel, query);
+            var response = NodeStatusServer.receive(channel, NodeStatusServer.Response.class);
+            if (response.error() != null) {
+                throw new IOException(response.error());
+            }
+            return response;
+        }
+    }
+
+    private SocketChannel connect() throws IOException {
+        try {
+            return SocketChannel.open(UnixDomainSocketAddress.of(NodeDataFileName.STATUS_SOCKET.in(store.directory())));
+        } catch (IOException e) {
+            throw new IOException(
+                    "cannot query the node in " + store.directory() + " (" + e.getMessage()
+                            + "); retry if it is starting, or use 'fabric node show' if it runs inside an application",
+                    e);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.wgfabric.cli.userspace;
+
+import io.wgfabric.agent.Agent;
+import io.wgfabric.agent.LocalNodeStore;
+import io.wgfabric.agent.system.WireGuardPorts;
+import io.wgfabric.core.storage.NodeDataFileName;
+import io.wgfabric.peer.node.UserspaceNode;
+import io.wgfabric.peer.proxy.OverlaySocketProvider;
+import io.wgfabric.peer.proxy.ProxyServer;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A userspace node with its proxies, port forwards and status socket. */
+public final class UserspaceDaemon implements Closeable {
+    private static final Logger LOGGER = System.getLogger(UserspaceDaemon.class.getName());
+
+    private final LocalNodeStore store;
+    private final ListenerSettings settings;
+    private final List<ListenerSpec> listeners;
+    private final UserspaceNode node;
+    private final ProxyServer proxies = new ProxyServer();
+    private volatile @Nullable NodeStatusServer statusServer;
+
+    /**
+     * Validates the options, starts the helper and binds all ports. A failure thus never costs a token.
+     *
+     * @param ports the WireGuard ports, or null for the node's previous ports or any free ones
+     */
+    public UserspaceDaemon(LocalNodeStore store, UserspaceOptions options, @Nullable WireGuardPorts ports)
+            throws IOException {
+        this.store = store;
+        settings = options.applyTo(store.identityStore()
+                .directory()
+                .readIfExists(NodeDataFileName.LISTENERS, ListenerSettings.class)
+                .orElse(ListenerSettings.NONE));
+        listeners = settings.parse();
+        node = UserspaceNode.open(store, null, ports);
+        try {
+            for (ListenerSpec listener : listeners) {
+                if (listener.bind(proxies, new OverlaySocketProvider(node))) {
+                    LOGGER.log(
+                            Level.WARNING,
+                            "{0} is not a loopback address: any host that reaches it can "
+                                    + "connect as this node, without authentication",
+                            listener.local());
+                }
+            }
+        } catch (IOException | RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    public UserspaceNode node() {
+        return node;
+    }
+
+    /** Stores the listeners of a joined node for its next start. */
+    public void saveListeners() throws IOException {
+        store.identityStore().directory().write(NodeDataFileName.LISTENERS, settings);
+    }
+
+    /** Starts the agent and the listeners, and prints a line for each listener. */
+    public Agent start(List<String> preferredManagers, Consumer<String> printer) throws IOException {
+        node.start(preferredManagers);
+        proxies.start();
+        try {
+            statusServer = NodeStatusServer.start(store, node);
+        } catch (IOException e) {
+            LOGGER.log(
+                    Level.WARNING,
+                    "Local commands cannot query this node; choose another data directory: {0}",
+                    e.getMessage());
+        }
+        listeners.forEach(listener -> printer.accept(listener.describe()));
+        if (listeners.isEmpty()) {
+            printer.accept("No program can use this node yet; restart it with "
+                    + "--socks5, --http-proxy, --forward or --expose.");
+        }
+        return node.agent();
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (node;
+                proxies) {
+            if (statusServer != null) {
+                statusServer.close();
+            }
+        }
+    }
+}
