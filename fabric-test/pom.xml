@@ -11,7 +11,7 @@
 
   <artifactId>fabric-test</artifactId>
   <name>WireGuard Fabric Test Helpers</name>
-  <description>A test clock and test peers for unit testing applications that embed the library.</description>
+  <description>A test clock, fake peers, and a cluster with real tunnels inside the JVM, for the tests of applications.</description>
 
   <properties>
     <module.name>io.wgfabric.test</module.name>
@@ -21,6 +21,22 @@
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-core</artifactId>
+    </dependency>
+    <!-- Only TestFabric needs these. Spring Boot would configure itself for the manager's Prometheus registry. -->
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-manager</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-peer</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 </project>

@@ -6,7 +6,10 @@ import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
@@ -220,6 +223,17 @@ public final class EmbeddedFabric implements AutoCloseable {
     /** Returns the service that handles join requests. It is not part of the stable API. */
     public NodeJoinService admission() {
         return admission;
+    }
+
+    /**
+     * Returns the revision of the configuration that this manager serves to an active node's agent. A change that does not
+     * affect the node leaves it as it is. Reads the local state.
+     */
+    public Revision publishedRevision(NodeId node) {
+        return netmaps.at(fabric.view(), node, StateVersion.NONE)
+                .orElseThrow()
+                .netmap()
+                .revision();
     }
 
     NetmapPublisher netmaps() {

@@ -7,6 +7,7 @@ import io.wgfabric.agent.system.DefaultNodeName;
 import io.wgfabric.agent.system.WireGuardPorts;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.peer.netstack.Deadline;
@@ -106,6 +107,16 @@ public final class FabricPeer implements Closeable {
     /** Returns why this peer cannot pass traffic, for a health check. Empty if it can, even while no manager is reachable. */
     public Optional<String> trafficProblem() {
         return node.netstack().closeReason().or(node.agent()::trafficProblem);
+    }
+
+    /** Returns the revision of the latest configuration that is in effect, including its access policy. */
+    public Revision appliedRevision() {
+        return node.agent().convergedRevision();
+    }
+
+    /** Returns whether this peer was closed or removed from the cluster. Call {@link #close} after a removal too. */
+    public boolean isClosed() {
+        return node.netstack().closeReason().isPresent();
     }
 
     /**

@@ -116,15 +116,21 @@ public final class HelperChannel implements Closeable {
 
     /** Returns the number of bytes that {@link #read} can return without waiting for the network. */
     public int available() throws IOException {
-        if (frameRemaining > 0 || ended) {
-            return frameRemaining;
+        if (ended) {
+            return 0;
         }
         try {
             var unused = readNow(input.compact());
         } finally {
             input.flip();
         }
-        return input.remaining() < Integer.BYTES ? 0 : input.getInt(input.position());
+        int count = frameRemaining;
+        for (int header = input.position() + count; header + Integer.BYTES <= input.limit(); ) {
+            int length = input.getInt(header);
+            count += length;
+            header += Integer.BYTES + length;
+        }
+        return count;
     }
 
     private void startFrame(Deadline deadline) throws IOException {

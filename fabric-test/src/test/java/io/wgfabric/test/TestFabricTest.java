@@ -1,0 +1,72 @@
+package io.wgfabric.test;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.peer.FabricPeer;
+import java.io.IOException;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+@Tag("peer")
+@Timeout(120)
+final class TestFabricTest {
+    @Test
+    void changesAreInEffectOnReturn() throws IOException {
+        try (TestFabric fabric = TestFabric.start()) {
+            FabricPeer db = fabric.addPeer("db-1", "db");
+            FabricPeer web = fabric.addPeer("web-1", "web");
+            assertEquals(web.addresses(), db.resolve("web-1"));
+            Connection forbidden = Connection.between(db, web);
+
+            String policy = "rules: [{from: ['tag:web'], to: ['tag:db']}]";
+            fabric.setPolicy(policy);
+            assertThrows(SocketException.class, forbidden::assertWorks);
+            assertThrows(
+                    SocketTimeoutException.class,
+                    () -> db.socketFactory()
+                            .createSocket()
+                            .connect(InetSocketAddress.createUnresolved("web-1", 80), 200));
+            // This changes no peer's configuration.
+            fabric.setPolicy(policy);
+            Connection.assertConnects(web, db);
+
+            fabric.submit(new Command.QuarantineNode(web.id(), "test"));
+            assertThrows(UnknownHostException.class, () -> db.resolve("web-1"));
+            fabric.submit(new Command.ReleaseNode(web.id()));
+            Connection.assertConnects(web, db);
+        }
+        assertEquals(List.of(), ProcessHandle.current().children().toList());
+    }
+
+    @Test
+    void namesAMissingDependency() throws Exception {
+        URL[] classPath = Stream.of(
+                        TestFabric.class, EmbeddedFabric.class, Command.class, JsonNode.class, JacksonException.class)
+                .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
+                .toArray(URL[]::new);
+        try (var loader = new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader())) {
+            Class<?> isolated = loader.loadClass(TestFabric.class.getName());
+            var start = MethodHandles.publicLookup().findStatic(isolated, "start", MethodType.methodType(isolated));
+            assertEquals(
+                    "TestFabric needs io.wgfabric:fabric-manager; add it as a test dependency",
+                    assertThrows(IllegalStateException.class, start::invokeWithArguments)
+                            .getMessage());
+        }
+    }
+}
