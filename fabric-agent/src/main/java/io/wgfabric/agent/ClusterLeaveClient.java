@@ -40,8 +40,8 @@ public final class ClusterLeaveClient {
     public static void leave(LocalNodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
         NodeId node = identity.node();
-        try {
-            NodeClientFactory.of(store).call("DELETE", "/v1/nodes/" + node, null, Void.class);
+        try (ControlPlaneClient client = NodeClientFactory.of(store)) {
+            client.call("DELETE", "/v1/nodes/" + node, null, Void.class);
         } catch (ControlPlaneException e) {
             boolean alreadyRemoved = e.is(ApiProblemType.NODE_REMOVED) || e.is(Reason.NODE_UNKNOWN);
             if (!alreadyRemoved) {

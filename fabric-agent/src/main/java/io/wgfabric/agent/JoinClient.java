@@ -234,7 +234,10 @@ public final class JoinClient {
                 endpoints,
                 options.services(),
                 Certificates.createCsr(tls));
-        JoinResponse response = sendWithRetry(client, join, onWait);
+        JoinResponse response;
+        try (client) {
+            response = sendWithRetry(client, join, onWait);
+        }
         TrustBundle trustBundle = verifyResponse(store, token, trust, response, clock);
         var identity = new IdentityStore.Identity(
                 response.cluster(),

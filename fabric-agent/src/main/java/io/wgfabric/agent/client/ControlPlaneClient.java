@@ -28,7 +28,7 @@ import tools.jackson.core.JacksonException;
  * Client for the manager API that fails over between managers. Sends JSON over HTTP/2 and TLS 1.3, and tries the
  * manager that last responded first. Thread-safe; calls block.
  */
-public final class ControlPlaneClient {
+public final class ControlPlaneClient implements AutoCloseable {
     /**
      * How long the connect timeout stays increased after an attempt times out. Abandoned TLS handshakes cost the
      * manager CPU, so agents that reconnect together with short timeouts would keep it busy without progress.
@@ -451,5 +451,11 @@ public final class ControlPlaneClient {
     /** Moves the manager that last streamed netmaps to the end of the failover order. */
     public void demoteStreamManager() {
         managers.demote(streamManager);
+    }
+
+    /** Releases the threads and connections, which the clients from {@link #forManagers} share. Later calls fail. */
+    @Override
+    public void close() {
+        clients.close();
     }
 }

@@ -24,6 +24,7 @@ public final class HttpClientPool {
      */
     private static final Duration LONG_CONNECT_TIMEOUT = Duration.ofSeconds(8);
 
+    private final HttpClientGroup group = new HttpClientGroup();
     private final ProxySettings proxies;
 
     /** The client through which each manager has answered the last request. */
@@ -60,7 +61,8 @@ public final class HttpClientPool {
 
     private ManagerHttpClient newClient(Duration connectTimeout) {
         tls = tls == null ? tlsSupplier.get() : tls;
-        return new ManagerHttpClient(tls, connectTimeout, proxies, manager -> overlayAddresses.contains(manager));
+        return new ManagerHttpClient(
+                group, tls, connectTimeout, proxies, manager -> overlayAddresses.contains(manager));
     }
 
     /** Returns the client for a manager. A connection is reused while it works, whichever timeout it needed. */
@@ -97,6 +99,10 @@ public final class HttpClientPool {
         Stream.of(shortTimeoutClient, longTimeoutClient)
                 .filter(Objects::nonNull)
                 .forEach(ManagerHttpClient::discardConnections);
+    }
+
+    void close() {
+        group.close();
     }
 
     static boolean isConnectTimeout(ControlPlaneException failure) {

@@ -80,6 +80,7 @@ public final class ManagerHttpClient {
             ClientKey key,
             HttpRequest request) {}
 
+    private final HttpClientGroup group;
     private final SSLContext tls;
     private final Duration connectTimeout;
     private final ProxySettings proxies;
@@ -92,6 +93,16 @@ public final class ManagerHttpClient {
      */
     public ManagerHttpClient(
             SSLContext tls, Duration connectTimeout, ProxySettings proxies, Predicate<String> isDirect) {
+        this(new HttpClientGroup(), tls, connectTimeout, proxies, isDirect);
+    }
+
+    ManagerHttpClient(
+            HttpClientGroup group,
+            SSLContext tls,
+            Duration connectTimeout,
+            ProxySettings proxies,
+            Predicate<String> isDirect) {
+        this.group = group;
         this.tls = tls;
         this.connectTimeout = connectTimeout;
         this.proxies = proxies;
@@ -106,7 +117,7 @@ public final class ManagerHttpClient {
         for (Attempt attempt : attempts) {
             HttpClient client = client(attempt.key());
             try {
-                return accept(attempt, client.send(attempt.request(), handler));
+                return accept(attempt, group.send(client, attempt.request(), handler));
             } catch (IOException e) {
                 IOException failure = explain(attempt, e);
                 if (!isConnectFailure(failure)) {
@@ -127,7 +138,8 @@ public final class ManagerHttpClient {
     public <T> CompletableFuture<HttpResponse<T>> sendAsync(HttpRequest request, BodyHandler<T> handler) {
         List<Attempt> attempts = attempts(request);
         Attempt attempt = attempts.get(0);
-        return client(attempt.key()).sendAsync(attempt.request(), handler).handle((response, thrown) -> {
+        HttpClient client = client(attempt.key());
+        return group.sendAsync(client, attempt.request(), handler).handle((response, thrown) -> {
             try {
                 if (thrown == null) {
                     return accept(attempt, response);

@@ -289,8 +289,7 @@ public final class NetmapStreamClient implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        closeQuietly(activeStream);
-        LockSupport.unpark(reader);
+        reopen();
         LockSupport.unpark(watchdog);
     }
 }
