@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/binary"
 	"errors"
 	"io"
 	"net"
@@ -34,6 +35,7 @@ type stream struct {
 	endpoint      tcpip.Endpoint
 	local, remote netip.AddrPort
 	inbound       bool
+	opened        time.Time
 }
 
 func (c *config) permits(s *stream) bool {
@@ -100,7 +102,7 @@ func (n *network) backlogOf(port uint16) chan *stream {
 
 // onSYN completes an inbound handshake if the policy allows it and the port has a listener.
 func (n *network) onSYN(request *tcp.ForwarderRequest) {
-	id := request.ID()
+	id, opened := request.ID(), time.Now()
 	local := netip.AddrPortFrom(toAddr(id.LocalAddress), id.LocalPort)
 	remote := netip.AddrPortFrom(toAddr(id.RemoteAddress), id.RemotePort)
 	if !n.admit(flow{"tcp", remote.Addr(), local.Port()}) {
@@ -119,7 +121,7 @@ func (n *network) onSYN(request *tcp.ForwarderRequest) {
 	if err != nil {
 		return
 	}
-	s := &stream{gonet.NewTCPConn(&events, endpoint), endpoint, local, remote, true}
+	s := &stream{gonet.NewTCPConn(&events, endpoint), endpoint, local, remote, true, opened}
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -168,7 +170,7 @@ func (n *network) connect(c client, remote netip.AddrPort) error {
 	}
 	bound, _ := endpoint.GetLocalAddress()
 	local := netip.AddrPortFrom(toAddr(bound.Addr), bound.Port)
-	s := &stream{gonet.NewTCPConn(&events, endpoint), endpoint, local, remote, false}
+	s := &stream{gonet.NewTCPConn(&events, endpoint), endpoint, local, remote, false, time.Now()}
 	n.mu.Lock()
 	n.streams[s] = struct{}{}
 	n.mu.Unlock()
@@ -193,12 +195,14 @@ func (c client) await(event <-chan struct{}) bool {
 	}
 }
 
-// pipe responds with the local and the remote endpoint, then copies data in frames until the client disconnects.
+// pipe responds with the local and the remote endpoint and the opening time in Unix nanoseconds,
+// then copies data in frames until the client disconnects.
 // An empty frame ends one direction. The helper signals a reset by disconnecting without one, and the client by
 // disconnecting within a frame.
 func (n *network) pipe(c client, s *stream) {
 	s.endpoint.SocketOptions().SetKeepAlive(true)
-	c.respond(appendEndpoint(appendEndpoint(nil, s.local), s.remote), nil)
+	endpoints := appendEndpoint(appendEndpoint(nil, s.local), s.remote)
+	c.respond(binary.BigEndian.AppendUint64(endpoints, uint64(s.opened.UnixNano())), nil)
 	received := make(chan struct{})
 	go func() {
 		defer close(received)

@@ -13,10 +13,12 @@ import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.CallerResponse;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -49,6 +51,7 @@ public final class Agent implements AutoCloseable {
     private final WireGuardBackend tunnel;
     private final AgentClock clock;
     private final LocalNetworkMonitor networks;
+    private final ControlPlaneClient client;
     private final KeyRotator rotator;
     private final NetmapReceiver receiver;
     private final StatusReporter reporter;
@@ -70,7 +73,7 @@ public final class Agent implements AutoCloseable {
         this.clock = clock;
         identity = store.identity();
         NodeId node = identity.node();
-        ControlPlaneClient client = NodeClientFactory.of(store, managers.isEmpty() ? identity.managers() : managers);
+        client = NodeClientFactory.of(store, managers.isEmpty() ? identity.managers() : managers);
         rotator = new KeyRotator(store, client, executor);
         networks = new LocalNetworkMonitor(identity.interfaceName());
         var routing = new RouteConfigFactory(store);
@@ -167,6 +170,11 @@ public final class Agent implements AutoCloseable {
         return Optional.ofNullable(receiver.netmap());
     }
 
+    /** Asks a manager which node has an overlay address. Blocks, and fails like {@link ControlPlaneClient#call}. */
+    public CallerResponse fetchCaller(Address address) {
+        return client.preferringStreamManager().call("GET", "/v1/callers/" + address, null, CallerResponse.class);
+    }
+
     /** Returns why this node cannot pass traffic. Empty if it can, even without managers. */
     public Optional<String> trafficProblem() {
         return Optional.ofNullable(loop.trafficProblem());
@@ -236,6 +244,7 @@ public final class Agent implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         executor.shutdownNow();
+        client.close();
         terminated.countDown();
         // Last, because it can block on an unresponsive file system.
         stopMetrics();

@@ -16,6 +16,7 @@ import io.wgfabric.peer.proxy.OverlayProxySelector;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ProxySelector;
@@ -25,6 +26,7 @@ import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -161,6 +163,38 @@ public final class FabricPeer implements Closeable {
      */
     public DatagramSocket datagramSocket(int port) throws IOException {
         return node.sockets().newDatagramSocket(port);
+    }
+
+    /**
+     * Returns the node that has opened a connection to this peer. The identity covers every process on that node, and the
+     * hosts whose addresses it translates. A hub or gateway is trusted with the source of the traffic that it forwards.
+     *
+     * <p>The call waits up to 3 s for a manager, whose answer is cached for 5 s. While no manager answers, it does not wait
+     * and uses the last signed configuration. That has only the tags that the access policy names, no approval of names
+     * and, on a spoke, no other spokes.
+     *
+     * @param socket an open socket that this peer has accepted, or a TLS socket on top of one
+     * @return empty for any other socket, a host behind a subnet router, or a node that has since been quarantined or removed
+     */
+    public Optional<Caller> caller(Socket socket) {
+        return node.sockets()
+                .inboundConnection(socket)
+                .flatMap(connection -> caller(connection.remote().getAddress(), connection.opened()));
+    }
+
+    /**
+     * Returns the node that now has the source address of a datagram, so call it right after receiving. Otherwise like
+     * {@link #caller(Socket)}.
+     *
+     * @param socket the socket that has received the packet; the result is empty unless it belongs to this peer
+     */
+    public Optional<Caller> caller(DatagramSocket socket, DatagramPacket packet) {
+        return node.sockets().owns(socket) ? caller(packet.getAddress(), Instant.now()) : Optional.empty();
+    }
+
+    private Optional<Caller> caller(InetAddress source, Instant since) {
+        return node.caller(source, since)
+                .map(found -> new Caller(found.id(), found.name(), found.nameApproved(), Set.copyOf(found.tags())));
     }
 
     /**

@@ -6,6 +6,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.policy.AccessPolicy;
@@ -19,8 +20,11 @@ import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionsResponse;
 import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
+import io.wgfabric.core.wire.CallerResponse;
+import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.RestExchange;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -93,6 +97,32 @@ final class AccessPolicyResource {
                 .map(operator -> operator.name())
                 .findFirst()
                 .orElse(version.by().label());
+    }
+
+    /** Reveals only nodes that may connect to the requester, so a tenant learns nothing about another. */
+    void showCaller(RestExchange exchange) {
+        Address address = IpAddressResource.pathAddress(exchange);
+        Node requester = ((ApiCallerIdentity.Member) exchange.caller()).node();
+        support.respondToRead(exchange, support.readForCaller(exchange), read -> {
+            FabricStateView view = read.view();
+            return view.node(address)
+                    .filter(node -> node.isActive() && mayConnect(view, node, requester))
+                    .map(node -> new CallerResponse(
+                            view.revision(),
+                            new CallerResponse.CallingNode(
+                                    node.id(), node.name(), !node.isSelfNamed(), List.copyOf(node.tags())),
+                            Duration.between(node.joined(), context.fabric().time())
+                                    .toMillis()))
+                    .orElseGet(() -> new CallerResponse(view.revision(), null, 0));
+        });
+    }
+
+    private static boolean mayConnect(FabricStateView view, Node from, Node to) {
+        var source = TrafficSourceOrDestination.of(from);
+        var destination = TrafficSourceOrDestination.of(to);
+        return from.id().equals(to.id())
+                || activePolicy(view).orElse(ALLOW_ALL).expandedRules().stream()
+                        .anyMatch(rule -> source.matches(rule.from()) && destination.matches(rule.to()));
     }
 
     void listVersions(RestExchange exchange) {

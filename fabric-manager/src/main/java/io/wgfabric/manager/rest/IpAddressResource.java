@@ -90,9 +90,13 @@ final class IpAddressResource {
     }
 
     void release(RestExchange exchange) {
-        Address address = parse(
-                exchange.pathParam("address"), "invalid IP address: expected a value such as 10.80.0.9 or fd00::9");
+        Address address = pathAddress(exchange);
         support.respondToCommand(exchange, new Command.ReleaseAddress(address), 200, view -> row(view, address));
+    }
+
+    static Address pathAddress(RestExchange exchange) {
+        return parse(
+                exchange.pathParam("address"), "invalid IP address: expected a value such as 10.80.0.9 or fd00::9");
     }
 
     private static AddressAllocationInfo row(FabricStateView view, Address address) {

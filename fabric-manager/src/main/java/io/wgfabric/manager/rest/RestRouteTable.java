@@ -32,6 +32,7 @@ import io.wgfabric.core.wire.AgentlessDeviceMessages;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.ApiResponses;
 import io.wgfabric.core.wire.CaBundle;
+import io.wgfabric.core.wire.CallerResponse;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.core.wire.CertificateResponse;
 import io.wgfabric.core.wire.CreateOperatorResponse;
@@ -176,6 +177,11 @@ final class RestRouteTable {
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),
+                route(GET, "/v1/callers/{address}", policies::showCaller, NODE)
+                        .named(ApiTag.AGENT, "getCaller")
+                        .describedAs("Identifies the node at an address, if it may connect to the requesting node.")
+                        .parameter(path("address", Address.class, "Overlay address from which a connection comes."))
+                        .returns(CallerResponse.class),
                 route(GET, "/v1/relay/key", relay::key, NODE)
                         .named(ApiTag.AGENT, "getRelayKey")
                         .describedAs("Returns the key with which the node registers with relays over UDP.")

@@ -16,6 +16,7 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -47,11 +48,15 @@ public final class Netstack implements Closeable {
     public record DeniedFlow(String protocol, Address from, int port) {}
 
     /** An established TCP connection. */
-    public record Connection(HelperChannel channel, InetSocketAddress local, InetSocketAddress remote) {
+    public record Connection(HelperChannel channel, InetSocketAddress local, InetSocketAddress remote, Instant opened) {
         /** Reads the response to a request to connect or accept. */
         public static Connection receive(HelperChannel channel, Deadline deadline) throws IOException {
-            ByteBuffer endpoints = channel.receiveResult(deadline);
-            return new Connection(channel, EndpointCodec.decode(endpoints), EndpointCodec.decode(endpoints));
+            ByteBuffer result = channel.receiveResult(deadline);
+            return new Connection(
+                    channel,
+                    EndpointCodec.decode(result),
+                    EndpointCodec.decode(result),
+                    Instant.EPOCH.plusNanos(result.getLong()));
         }
     }
 

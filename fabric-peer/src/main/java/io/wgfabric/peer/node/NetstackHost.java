@@ -22,6 +22,7 @@ import io.wgfabric.peer.netstack.NetstackConfig;
 import io.wgfabric.peer.netstack.NetstackConfig.Rule;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -44,6 +45,7 @@ final class NetstackHost implements HostNetwork {
 
     private final Netstack netstack;
     private final HostSettingsStore settings;
+    private final AddressOwners owners = new AddressOwners();
     private volatile RouteConfig.ExitDns exitDns = RouteConfig.ExitDns.NONE;
     private volatile @Nullable Netmap applied;
     private @Nullable Netmap filtered;
@@ -76,6 +78,7 @@ final class NetstackHost implements HostNetwork {
     public PacketFilterStatus applyPacketFilter(Netmap netmap, Member self) throws IOException {
         if (!netmap.equals(filtered)) {
             netstack.update(config -> config.withRules(rules(netmap, self)));
+            owners.beforeApply(netmap, Instant.now());
             filtered = netmap;
         }
         return new PacketFilterStatus("", false, List.of(), declinedRoutes());
@@ -161,7 +164,12 @@ final class NetstackHost implements HostNetwork {
 
     @Override
     public void updateNames(Netmap netmap) {
+        owners.afterApply(Instant.now());
         applied = netmap;
+    }
+
+    AddressOwners owners() {
+        return owners;
     }
 
     /** Returns the netmap whose nodes WireGuard already knows. Thread-safe. */

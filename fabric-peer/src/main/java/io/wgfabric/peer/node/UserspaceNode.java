@@ -19,6 +19,7 @@ import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.storage.DirectoryLock;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.CallerResponse;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.peer.netstack.Netstack;
 import io.wgfabric.peer.netstack.NetstackConfig;
@@ -31,6 +32,8 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -63,6 +66,9 @@ public final class UserspaceNode implements Closeable {
     private final NetstackHost host;
     private final OverlaySockets sockets;
     private final InProcessResolver resolver = new InProcessResolver(this::openDnsSocket);
+    private final CallerCache callerCache =
+            new CallerCache(address -> agent().fetchCaller(address), InstantSource.system());
+    private final CallerResolver callers;
     private volatile @Nullable Agent agent;
     private boolean leavesOnClose;
 
@@ -79,6 +85,7 @@ public final class UserspaceNode implements Closeable {
         this.netstack = netstack;
         backend = new NetstackBackend(netstack, reservations);
         host = new NetstackHost(netstack, store.hostSettings());
+        callers = new CallerResolver(host.owners(), callerCache);
         sockets = new OverlaySockets(netstack, this::resolve);
     }
 
@@ -168,6 +175,13 @@ public final class UserspaceNode implements Closeable {
                 .flatMap(netmap -> netmap.member(agent().identity().node()));
     }
 
+    /** Returns the node that has had an overlay address since the given time. */
+    public Optional<CallerResponse.CallingNode> caller(InetAddress source, Instant since) {
+        return agent().netmap()
+                .filter(netmap -> netstack.closeReason().isEmpty())
+                .flatMap(netmap -> callers.resolve(netmap, Address.of(source), since));
+    }
+
     /** Resolves a host name or an IP address literal to at least one address. */
     public List<InetAddress> resolve(String name) throws UnknownHostException {
         byte[] literal = NetUtil.createByteArrayFromIpAddressString(name);
@@ -194,6 +208,7 @@ public final class UserspaceNode implements Closeable {
                 reservations) {
             // Relayed connections need the agent to deliver their last data.
             netstack.closeSockets("The peer is closed");
+            callerCache.close();
             Optional.ofNullable(agent).ifPresent(Agent::close);
             netstack.close();
             if (leavesOnClose && store.hasJoined()) {

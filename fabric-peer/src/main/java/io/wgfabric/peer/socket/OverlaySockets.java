@@ -13,6 +13,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.List;
+import java.util.Optional;
 
 /** Creates the sockets of one userspace peer. They reach only the overlay, and never the host's network. Thread-safe. */
 public final class OverlaySockets {
@@ -35,7 +36,7 @@ public final class OverlaySockets {
 
     /** Returns an unconnected socket, which also accepts an unresolved address. */
     public Socket newSocket() throws IOException {
-        return new OverlaySocket();
+        return new Socket(new TcpSocketImpl(this)) {};
     }
 
     /** Returns an unbound server socket. */
@@ -55,14 +56,22 @@ public final class OverlaySockets {
 
     /** Returns a UDP socket that is bound to a port, or to any free one if that is 0. */
     public DatagramSocket newDatagramSocket(int port) throws IOException {
-        DatagramSocket socket = new DatagramSocket(new UdpSocketImpl(netstack, udpPorts)) {};
+        DatagramSocket socket = new OverlayDatagramSocket();
         socket.bind(new InetSocketAddress(port));
         return socket;
     }
 
-    /** Returns whether a socket was created or accepted by this peer. */
-    public boolean owns(Socket socket) {
-        return socket instanceof OverlaySocket overlay && overlay.owner() == this;
+    public boolean owns(DatagramSocket socket) {
+        return socket instanceof OverlayDatagramSocket overlay && overlay.owner() == this;
+    }
+
+    /** Returns the connection under a socket, if this peer has accepted it and it is open. */
+    public Optional<Netstack.Connection> inboundConnection(Socket socket) {
+        try {
+            return Optional.ofNullable(socket.getOption(new InboundConnectionOption(this)));
+        } catch (IOException | UnsupportedOperationException e) {
+            return Optional.empty();
+        }
     }
 
     Netstack netstack() {
@@ -106,9 +115,9 @@ public final class OverlaySockets {
         });
     }
 
-    private final class OverlaySocket extends Socket {
-        OverlaySocket() throws SocketException {
-            super(new TcpSocketImpl(OverlaySockets.this));
+    private final class OverlayDatagramSocket extends DatagramSocket {
+        OverlayDatagramSocket() {
+            super(new UdpSocketImpl(netstack, udpPorts));
         }
 
         OverlaySockets owner() {

@@ -36,6 +36,7 @@ final class TcpSocketImpl extends SocketImpl {
     private volatile InetAddress localAddress = OverlaySockets.WILDCARD;
     private volatile @Nullable HelperChannel channel;
     private volatile @Nullable ReopeningChannel listener;
+    private volatile Netstack.@Nullable Connection inbound;
     private volatile boolean inputShutDown;
     private volatile boolean outputShutDown;
     private volatile boolean closed;
@@ -83,6 +84,11 @@ final class TcpSocketImpl extends SocketImpl {
         throw Objects.requireNonNull(first);
     }
 
+    private void setInbound(Netstack.Connection connection) {
+        inbound = connection;
+        setConnection(connection);
+    }
+
     private void setConnection(Netstack.Connection connection) {
         address = connection.remote().getAddress();
         port = connection.remote().getPort();
@@ -127,7 +133,7 @@ final class TcpSocketImpl extends SocketImpl {
     @Override
     protected void accept(SocketImpl accepted) throws IOException {
         ReopeningChannel source = Objects.requireNonNull(listener);
-        ((TcpSocketImpl) accepted).setConnection(source.read(options.readDeadline(), ready -> {
+        ((TcpSocketImpl) accepted).setInbound(source.read(options.readDeadline(), ready -> {
             Netstack.Connection connection = Netstack.Connection.receive(ready, Deadline.NONE);
             source.detach();
             return connection;
@@ -247,6 +253,9 @@ final class TcpSocketImpl extends SocketImpl {
 
     @Override
     protected <T> T getOption(SocketOption<T> option) throws IOException {
+        if (inbound != null && new InboundConnectionOption(sockets).equals(option)) {
+            return option.type().cast(inbound);
+        }
         return option.type().cast(options.get(SocketOptionValues.idOf(option)));
     }
 

@@ -1,0 +1,130 @@
+package io.wgfabric.test;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.peer.Caller;
+import io.wgfabric.peer.FabricPeer;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+final class CallerTest extends ClusterTestBase {
+    private static Optional<Caller> caller(FabricPeer peer, boolean nameApproved, String... tags) {
+        return Optional.of(new Caller(peer.id(), peer.name(), nameApproved, Set.of(tags)));
+    }
+
+    @Test
+    void identifiesTcpTlsAndUdpCallersOnItsOwnSocketsOnly() throws Exception {
+        FabricPeer web = fabric.addPeer("web", "eu", "web");
+        Optional<Caller> expected = caller(web, true, "eu", "web");
+        ServerSocket listener = db.listen(80);
+        DatagramSocket udp = db.datagramSocket(80);
+        for (InetAddress address : db.addresses()) {
+            var connection = new Connection(web.connect(address.getHostAddress(), 80), listener.accept());
+            assertEquals(expected, db.caller(connection.server()));
+            assertEquals(expected, db.caller(connection.withTls().server()));
+            assertEquals(Optional.empty(), web.caller(connection.server()));
+            assertEquals(Optional.empty(), web.caller(connection.client()));
+
+            var packet = new DatagramPacket(new byte[1], 1, address, 80);
+            web.datagramSocket(0).send(packet);
+            udp.receive(packet);
+            assertEquals(expected, db.caller(udp, packet));
+            try (var hostUdp = new DatagramSocket(null);
+                    Socket hostTcp = withAddressesOf(connection.server())) {
+                assertEquals(Optional.empty(), db.caller(hostUdp, packet));
+                assertEquals(Optional.empty(), db.caller(hostTcp));
+            }
+        }
+    }
+
+    private static Socket withAddressesOf(Socket original) {
+        return new Socket() {
+            @Override
+            public InetAddress getInetAddress() {
+                return original.getInetAddress();
+            }
+
+            @Override
+            public InetAddress getLocalAddress() {
+                return original.getLocalAddress();
+            }
+        };
+    }
+
+    @Test
+    void policyTagsChangeAtOnceAndSurviveAnOutage() throws IOException {
+        FabricPeer web = fabric.addPeer(web(CreateTokenRequest.builder().tags("admin", "web")));
+        fabric.setPolicy("rules: [{from: ['tag:web', 'tag:admin'], to: ['tag:db']}]");
+        Socket socket = Connection.between(web, db).server();
+        assertEquals(caller(web, false, "admin", "web"), db.caller(socket));
+
+        fabric.submit(new Command.ApproveNode(web.id()));
+        fabric.submit(new Command.TagNode(web.id(), new TreeSet<>(Set.of("eu", "web"))));
+        assertEquals(caller(web, true, "eu", "web"), db.caller(socket));
+
+        fabric.setPolicy("rules: [{from: ['tag:web'], to: ['tag:db']}]");
+        fabric.stopManager();
+        assertEquals(caller(web, false, "web"), db.caller(socket));
+    }
+
+    @Test
+    void connectionInTheBacklogDoesNotBelongToTheNextOwnerOfItsAddress() throws IOException {
+        FabricPeer guest = fabric.addPeer("guest");
+        Address address = Address.of(guest.addresses().get(0));
+        ServerSocket listener = db.listen(80);
+        guest.connect("db", 80).getOutputStream().write(1);
+        Socket accepted = Connection.between(guest, db).server();
+        fabric.submit(new Command.RemoveNode(guest.id(), "test"));
+        fabric.submit(new Command.ReleaseAddress(address));
+        FabricPeer admin =
+                fabric.addPeer(web(CreateTokenRequest.builder().tags("admin").address(address)));
+
+        Socket late = listener.accept();
+        assertTrue(admin.addresses().contains(late.getInetAddress()));
+        assertEquals(Optional.empty(), db.caller(late));
+        assertEquals(Optional.empty(), db.caller(accepted));
+        assertEquals(
+                caller(admin, false, "admin"),
+                db.caller(Connection.between(admin, db).server()));
+    }
+
+    /** This cluster has no hub that could forward a packet, so the test makes them up. */
+    @Test
+    void spokeIdentifiesOnlyNodesOfItsTenant() throws IOException {
+        FabricPeer spoke = fabric.addPeer(FabricPeer.builder(data).name("spoke").token(tenantToken("acme", "1")));
+        Node own = new TestPeer("own").join(fabric.manager(), tenantToken("acme", "2"));
+        Node foreign = new TestPeer("foreign").join(fabric.manager(), tenantToken("other", "3"));
+
+        DatagramSocket socket = spoke.datagramSocket(0);
+        assertEquals(Optional.empty(), spoke.caller(socket, packetFrom(foreign)));
+        assertEquals(
+                Optional.of(new Caller(own.id(), own.name(), false, Set.of("tenant:acme"))),
+                spoke.caller(socket, packetFrom(own)));
+    }
+
+    private String tenantToken(String tenant, String request) {
+        var spec = CreateTokenRequest.builder().build();
+        return TestPeer.await(
+                        fabric.manager().tenant(tenant).issue(Actor.application("test"), new RequestId(request), spec))
+                .text();
+    }
+
+    private static DatagramPacket packetFrom(Node node) {
+        return new DatagramPacket(new byte[0], 0, node.addresses().get(0).toInetAddress(), 80);
+    }
+}

@@ -1,0 +1,43 @@
+package io.wgfabric.test;
+
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.peer.FabricPeer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Gives each test a cluster with one peer, {@code db}, and a data directory for another. */
+@Tag("peer")
+@Timeout(180)
+abstract class ClusterTestBase {
+    TestFabric fabric;
+    FabricPeer db;
+    Path data;
+
+    @BeforeEach
+    void startCluster(@TempDir Path directory) throws IOException {
+        data = directory.resolve("data");
+        fabric = TestFabric.start();
+        db = fabric.addPeer("db", "db");
+    }
+
+    @AfterEach
+    void stopCluster() throws IOException {
+        fabric.close();
+    }
+
+    FabricPeer.Builder web(CreateTokenRequest.Builder token) {
+        return FabricPeer.builder(data).name("web").token(fabric.token(token.build()));
+    }
+
+    Optional<Node> node(String name) {
+        return fabric.manager().fabric().view().node(new NodeName(name));
+    }
+}

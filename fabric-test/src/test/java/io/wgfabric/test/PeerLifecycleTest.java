@@ -1,0 +1,121 @@
+package io.wgfabric.test;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.peer.FabricPeer;
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.SocketException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+final class PeerLifecycleTest extends ClusterTestBase {
+    private static void assertStartFails(String expected, FabricPeer.Builder builder) {
+        long helpers = ProcessHandle.current().children().count();
+        String message = assertThrows(IOException.class, builder::start).toString();
+        assertTrue(message.contains(expected), message);
+        assertEquals(helpers, ProcessHandle.current().children().count());
+    }
+
+    @Test
+    void failedStartSaysWhyAndKeepsTheToken() throws IOException {
+        String token = fabric.token(CreateTokenRequest.builder().build());
+        Supplier<FabricPeer.Builder> builder =
+                () -> FabricPeer.builder(data).name("web").token(token);
+        Path helper = data.resolveSibling("helper");
+
+        assertStartFails("fabric token create", builder.get().token(null));
+        assertStartFails("cannot join", builder.get().token("nonsense"));
+        assertStartFails("does not exist", builder.get().helper(helper));
+        assertStartFails("chmod +x", builder.get().helper(Files.createFile(helper)));
+        assertStartFails("exited without output", builder.get().helper(Path.of("/bin/false")));
+        try (var taken = new DatagramSocket()) {
+            assertStartFails("cannot bind UDP port", builder.get().wireGuardPort(taken.getLocalPort()));
+        }
+        fabric.stopManager();
+        assertStartFails("cannot join", builder.get());
+        fabric.startManager();
+
+        FabricPeer web = fabric.addPeer(builder.get());
+        assertStartFails("is in use", builder.get());
+        assertStartFails(
+                "cannot join",
+                FabricPeer.builder(data.resolveSibling("other")).name("other").token(token));
+        Connection.assertConnects(web, web);
+    }
+
+    @Test
+    void pendingPeerStartsOnceApproved() throws Exception {
+        FabricPeer.Builder builder = web(CreateTokenRequest.builder().needsApproval());
+        assertStartFails("fabric node approve web", builder.startTimeout(Duration.ZERO));
+
+        Background start = Background.blockedIn(() -> {
+            try (FabricPeer web = builder.startTimeout(Duration.ofMinutes(1)).start()) {
+                Connection.assertConnects(web, db);
+            }
+        });
+        fabric.submit(new Command.ApproveNode(node("web").orElseThrow().id()));
+        start.join();
+    }
+
+    @Test
+    void ephemeralPeerDeliversItsDataAndLeavesOnClose() throws IOException {
+        FabricPeer web = fabric.addPeer(web(CreateTokenRequest.builder().ephemeral(Duration.ofHours(1))));
+        Connection connection = Connection.between(web, db);
+        connection.client().getOutputStream().write(new byte[50_000]);
+        web.close();
+
+        assertEquals(50_000, connection.server().getInputStream().readAllBytes().length);
+        assertEquals(Optional.empty(), node("web"));
+        assertThrows(SocketException.class, () -> web.connect("db", 80));
+        assertStartFails("no node has joined", FabricPeer.builder(data));
+    }
+
+    @Test
+    void restartsWhileTheManagerIsDownAndItsPortIsTaken() throws IOException {
+        FabricPeer first = fabric.addPeer(web(CreateTokenRequest.builder()));
+        first.close();
+        try (var taken = new DatagramSocket(port("web"))) {
+            fabric.stopManager();
+            try (FabricPeer web = FabricPeer.builder(data).start()) {
+                assertEquals(first.id(), web.id());
+                assertEquals(db.addresses(), web.resolve("db"));
+                Connection.assertConnects(web, web);
+
+                fabric.startManager();
+                await().atMost(Duration.ofMinutes(1)).until(() -> port("web") != taken.getLocalPort());
+                Connection.assertConnects(db, web);
+            }
+        }
+    }
+
+    private int port(String name) {
+        return node(name).orElseThrow().endpoints().mainPort();
+    }
+
+    @Test
+    void removalEndsAllCallsAndFreesTheDataDirectory() throws IOException {
+        FabricPeer web = fabric.addPeer(web(CreateTokenRequest.builder()));
+        Background read =
+                Background.blockedIn(Connection.between(web, db).client().getInputStream()::read);
+        Background accept = Background.blockedIn(web.listen(80)::accept);
+        fabric.submit(new Command.RemoveNode(web.id(), "test"));
+
+        read.assertFails(SocketException.class);
+        accept.assertFails(SocketException.class);
+        assertEquals(Optional.of("This node was removed from the cluster"), web.trafficProblem());
+        web.close();
+        assertNotEquals(
+                web.id(), fabric.addPeer(web(CreateTokenRequest.builder())).id());
+    }
+}
