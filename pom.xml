@@ -91,6 +91,7 @@
     <errorprone.version>2.42.0</errorprone.version>
     <go.version>1.26.8</go.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <httpcore.version>5.4.4</httpcore.version>
     <jackson.version>3.2.4</jackson.version>
     <jackson2.version>2.22.4</jackson2.version>
     <javalin.version>7.2.3</javalin.version>
@@ -115,6 +116,7 @@
     <picocli.version>4.7.7</picocli.version>
     <!-- The latest version whose driver runs on Debian 12's Node.js 18. -->
     <playwright.version>1.61.0</playwright.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
     <zxing.version>3.5.4</zxing.version>
     <!-- Must match Jetty's Servlet API version. -->

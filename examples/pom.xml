@@ -44,5 +44,22 @@
       <artifactId>simulation</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-peer</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <version>${postgresql.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.httpcomponents.core5</groupId>
+      <artifactId>httpcore5</artifactId>
+      <version>${httpcore.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -79,13 +79,13 @@ class EmbeddingGuideTest {
         return Files.readString(ROOT.resolve(file));
     }
 
-    private static String onlyBlock(String document, String language) throws IOException {
+    static String onlyBlock(String document, String language) throws IOException {
         List<String> blocks = codeBlocks(document, language);
         assertEquals(1, blocks.size(), language + " blocks in " + document);
         return blocks.get(0);
     }
 
-    private static List<String> codeBlocks(String document, String language) throws IOException {
+    static List<String> codeBlocks(String document, String language) throws IOException {
         return findAll(Pattern.compile("(?s)```" + language + "\n(.*?)```"), read(document));
     }
 
