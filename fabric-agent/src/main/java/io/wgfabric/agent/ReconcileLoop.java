@@ -92,6 +92,8 @@ final class ReconcileLoop {
 
     /** Whether the last full pass, which alone updates the tunnel reports, found all paths idle. */
     private boolean reportedIdle;
+    /** Whether a netmap has listed the ports with which the agent started. */
+    private boolean portsPublished;
 
     /** The cached state of the WireGuard interfaces, excluding peers; null if it must be read again. */
     private @Nullable ObservedWireGuardState cachedLinks;
@@ -194,6 +196,7 @@ final class ReconcileLoop {
                 passFailure = "the node has not received its configuration";
                 return ReconcileScheduler.RESYNC_INTERVAL;
             }
+            self = withLocalPorts(self);
             gateway.syncKeys(netmap, self);
             netmap = importedServer.restrict(netmap);
             PeerSubset subset = scope.next(
@@ -229,6 +232,15 @@ final class ReconcileLoop {
             passFailure = "the agent failed to reconcile the interfaces; see its log";
             return ReconcileScheduler.RETRY_DELAY;
         }
+    }
+
+    /** A userspace peer whose ports were taken starts on others, and must not need a manager to use them. */
+    private Member withLocalPorts(Member self) {
+        portsPublished |= self.endpoints().mainPort() == identity.mainPort()
+                && self.endpoints().sparePort() == identity.sparePort();
+        return identity.runsInUserspace() && !portsPublished
+                ? self.withPorts(identity.mainPort(), identity.sparePort())
+                : self;
     }
 
     /**

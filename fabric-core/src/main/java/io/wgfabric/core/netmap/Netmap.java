@@ -368,6 +368,12 @@ public record Netmap(
                             gateway);
         }
 
+        public Member withPorts(int mainPort, int sparePort) {
+            var moved = new NodeEndpoints(endpoints.addresses(), mainPort, sparePort);
+            return new Member(
+                    id, name, role, addresses, keys, moved, joined, api, rotation, hub, routes, tags, gateway);
+        }
+
         private boolean belongsToTenant() {
             return tags != null && tags.stream().anyMatch(tag -> tag.startsWith(TenantIsolationHandler.TAG_PREFIX));
         }
