@@ -266,8 +266,9 @@ abstract class MigrationTestBase extends NamespaceTestBase {
             for t in iptables ip6tables; do $t -P INPUT ACCEPT; $t -P FORWARD ACCEPT; $t -F; $t -t nat -F; done
             [ ! -e /run/dnsmasq.pid ] || kill $(cat /run/dnsmasq.pid); rm -f /run/dnsmasq.pid""", file);
         // This resets the limit on how often one node may change its routes.
-        cluster.manager().kill();
-        cluster.manager().restart();
+        FabricNode manager = cluster.manager();
+        manager.kill();
+        manager.restart();
         awaitAgent();
     }
 }
