@@ -420,7 +420,7 @@ public final class ControlPlaneClient implements AutoCloseable {
             managers.prefer(manager);
         }
         List<String> listed = managers.inOrder();
-        return listed.contains(manager)
+        return manager.isEmpty() || listed.contains(manager)
                 ? this
                 : forManagers(Stream.concat(Stream.of(manager), listed.stream()).toList());
     }
