@@ -1,0 +1,241 @@
+package io.wgfabric.test;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.peer.FabricPeer;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.WebSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.MessageDigest;
+import java.util.Base64;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Uses {@link FabricPeer#proxySelector} with the JDK's HTTP client, through a real tunnel. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Timeout(120)
+final class ProxySelectorTest {
+    private static final URI WEB = URI.create("http://web/");
+    private static final String PASSWORD = "changeit";
+
+    private final TestFabric fabric = TestFabric.start();
+    private final FabricPeer web = fabric.addPeer("web");
+    private final FabricPeer app = fabric.addPeer("app");
+    private final HttpClient client =
+            HttpClient.newBuilder().proxy(app.proxySelector()).build();
+    private final ExecutorService executor = Executors.newCachedThreadPool();
+
+    private interface Handler {
+        void serve(Socket socket) throws Exception;
+    }
+
+    ProxySelectorTest() throws IOException {
+        serve(web.listen(80), socket -> respond(socket, "web"));
+        serve(app.listen(80), socket -> respond(socket, "app"));
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        fabric.close();
+        executor.shutdownNow();
+    }
+
+    @Test
+    @Tag("peer")
+    void sendsConcurrentAndPooledRequestsToTheirHosts() throws Exception {
+        IntStream.range(0, 100)
+                .mapToObj(i -> client.sendAsync(HttpRequest.newBuilder(WEB).build(), BodyHandlers.ofString()))
+                .toList()
+                .forEach(response -> assertEquals("web", response.join().body()));
+        for (String host : List.of("app", "web", "web", "app")) {
+            assertEquals(host, get(client, "http://" + host));
+        }
+    }
+
+    @Test
+    @Tag("peer")
+    void verifiesCertificateOfHttpsServer(@TempDir Path directory) throws Exception {
+        SSLContext tls = selfSignedContext(directory.resolve("web.p12"));
+        serve(web.listen(443), socket -> respond(tls.getSocketFactory().createSocket(socket, null, true), "secure"));
+        assertEquals(
+                "secure",
+                get(
+                        HttpClient.newBuilder()
+                                .proxy(app.proxySelector())
+                                .sslContext(tls)
+                                .build(),
+                        "https://web/"));
+    }
+
+    @Test
+    @Tag("peer")
+    void opensWebSocket() throws Exception {
+        serve(web.listen(81), socket -> {
+            // RFC 6455, section 4.2.2, followed by one text frame.
+            String key = readHead(socket).replaceAll("(?s).*Sec-WebSocket-Key: (\\S+).*", "$1")
+                    + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+            String accept = Base64.getEncoder()
+                    .encodeToString(
+                            MessageDigest.getInstance("SHA-1").digest(key.getBytes(StandardCharsets.ISO_8859_1)));
+            write(
+                    socket,
+                    "HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: " + accept
+                            + "\r\n\r\n\201\002hi");
+            socket.getInputStream().readAllBytes();
+        });
+        var received = new CompletableFuture<String>();
+        var listener = new WebSocket.Listener() {
+            @Override
+            public CompletionStage<?> onText(WebSocket socket, CharSequence text, boolean last) {
+                received.complete(text.toString());
+                return received;
+            }
+        };
+        WebSocket socket = client.newWebSocketBuilder()
+                .buildAsync(URI.create("ws://web:81/"), listener)
+                .get();
+        assertEquals("hi", received.get());
+        socket.abort();
+    }
+
+    @ParameterizedTest
+    @Tag("peer")
+    @CsvSource({
+        "http://web:1/, refused",
+        "https://web:1/, refused",
+        "http://missing/, missing",
+        "http://127.0.0.1/, No route"
+    })
+    void unreachableTargetIsIoException(String url, String reason) {
+        IOException failure = assertThrows(IOException.class, () -> get(client, url));
+        assertTrue(failure.toString().contains(reason), failure.toString());
+    }
+
+    @Test
+    @Tag("peer")
+    void refusesOtherProcess() throws Exception {
+        assertRefused("env");
+    }
+
+    /** Requires root. */
+    @Test
+    @Tag("proxies")
+    void refusesOtherUser() throws Exception {
+        assertRefused("setpriv --reuid nobody --regid nogroup --clear-groups");
+    }
+
+    @Test
+    @Tag("peer")
+    void failsAfterClose() throws Exception {
+        FabricPeer peer = fabric.addPeer("closed");
+        HttpClient own = HttpClient.newBuilder().proxy(peer.proxySelector()).build();
+        assertEquals("web", get(own, WEB.toString()));
+        peer.close();
+        assertThrows(UncheckedIOException.class, () -> get(own, WEB.toString()));
+    }
+
+    private void assertRefused(String wrapper) throws Exception {
+        int port = ((InetSocketAddress) app.proxySelector().select(WEB).get(0).address()).getPort();
+        String script = "exec 3<>/dev/tcp/127.0.0.1/" + port
+                + " && env printf 'GET http://web/ HTTP/1.0\\r\\n\\r\\n' >&3 && cat <&3";
+        String output = run("sh", "-c", "LC_ALL=C " + wrapper + " bash -c \"$0\"", script);
+        assertTrue(output.contains("Connection reset") && !output.contains("200 OK"), output);
+        assertEquals("web", get(client, WEB.toString()));
+    }
+
+    private static String run(String... command) throws IOException {
+        return new String(
+                new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .start()
+                        .getInputStream()
+                        .readAllBytes(),
+                StandardCharsets.UTF_8);
+    }
+
+    private static String get(HttpClient http, String url) throws IOException, InterruptedException {
+        return http.send(HttpRequest.newBuilder(URI.create(url)).build(), BodyHandlers.ofString())
+                .body();
+    }
+
+    private void serve(ServerSocket server, Handler handler) {
+        var unused = executor.submit(() -> {
+            try (Socket socket = server.accept()) {
+                serve(server, handler);
+                handler.serve(socket);
+                return true;
+            }
+        });
+    }
+
+    private static void respond(Socket socket, String body) throws IOException {
+        while (!readHead(socket).isEmpty()) {
+            write(socket, "HTTP/1.1 200 OK\r\nContent-Length: " + body.length() + "\r\n\r\n" + body);
+        }
+    }
+
+    private static String readHead(Socket socket) throws IOException {
+        return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.ISO_8859_1))
+                .lines()
+                .takeWhile(line -> !line.isEmpty())
+                .collect(Collectors.joining("\n"));
+    }
+
+    private static void write(Socket socket, String text) throws IOException {
+        socket.getOutputStream().write(text.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    private static SSLContext selfSignedContext(Path file) throws Exception {
+        String output = run(
+                System.getProperty("java.home") + "/bin/keytool",
+                "-genkeypair",
+                "-keyalg",
+                "EC",
+                "-dname",
+                "CN=web",
+                "-storepass",
+                PASSWORD,
+                "-keystore",
+                file.toString());
+        assertTrue(Files.exists(file), output);
+        KeyStore store = KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray());
+        var keys = KeyManagerFactory.getInstance("PKIX");
+        keys.init(store, PASSWORD.toCharArray());
+        var trust = TrustManagerFactory.getInstance("PKIX");
+        trust.init(store);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+        return context;
+    }
+}
