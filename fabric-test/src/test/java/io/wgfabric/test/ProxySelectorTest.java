@@ -26,6 +26,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
@@ -100,7 +101,7 @@ final class ProxySelectorTest {
 
     @Test
     @Tag("peer")
-    void opensWebSocket() throws Exception {
+    void opensWebSocketOnNewAndPooledConnection() throws Exception {
         serve(web.listen(81), socket -> {
             // RFC 6455, section 4.2.2, followed by one text frame.
             String key = readHead(socket).replaceAll("(?s).*Sec-WebSocket-Key: (\\S+).*", "$1")
@@ -114,6 +115,16 @@ final class ProxySelectorTest {
                             + "\r\n\r\n\201\002hi");
             socket.getInputStream().readAllBytes();
         });
+        HttpClient fresh = HttpClient.newBuilder().proxy(app.proxySelector()).build();
+        assertWebSocketGreets(fresh);
+        // The tunnel of a rejected handshake must not carry the request for another host.
+        var rejected = fresh.newWebSocketBuilder().buildAsync(URI.create("ws://web/"), new WebSocket.Listener() {});
+        assertThrows(ExecutionException.class, rejected::get);
+        assertEquals("app", get(fresh, "http://app/"));
+        assertWebSocketGreets(fresh);
+    }
+
+    private static void assertWebSocketGreets(HttpClient http) throws Exception {
         var received = new CompletableFuture<String>();
         var listener = new WebSocket.Listener() {
             @Override
@@ -122,7 +133,7 @@ final class ProxySelectorTest {
                 return received;
             }
         };
-        WebSocket socket = client.newWebSocketBuilder()
+        WebSocket socket = http.newWebSocketBuilder()
                 .buildAsync(URI.create("ws://web:81/"), listener)
                 .get();
         assertEquals("hi", received.get());

@@ -20,18 +20,27 @@ final class HttpProxyHandler {
     private final Connection client;
     private final SocketProvider overlay;
     private final HttpErrorReporter errors;
+    private final boolean trustsHostHeader;
     private @Nullable HttpProxyExchange previous;
     private CountDownLatch responded = new CountDownLatch(0);
 
-    private HttpProxyHandler(ProxySession session, SocketProvider overlay, HttpErrorReporter errors) {
+    private HttpProxyHandler(
+            ProxySession session, SocketProvider overlay, HttpErrorReporter errors, boolean trustsHostHeader) {
         this.session = session;
         this.overlay = overlay;
         this.errors = errors;
+        this.trustsHostHeader = trustsHostHeader;
         client = session.client();
     }
 
-    static ProxySession.Handler of(SocketProvider overlay, HttpErrorReporter errors) {
-        return session -> new HttpProxyHandler(session, overlay, errors).serve();
+    /** Requires absolute URLs, or a web page could reach the overlay through DNS rebinding. */
+    static ProxySession.Handler forAnyClient(SocketProvider overlay) {
+        return session -> new HttpProxyHandler(session, overlay, HttpErrorReporter.RESPONSE, false).serve();
+    }
+
+    /** {@code HttpClient} sends a WebSocket handshake with only a path if it has a pooled connection to the proxy. */
+    static ProxySession.Handler forThisProcess(SocketProvider overlay) {
+        return session -> new HttpProxyHandler(session, overlay, HttpErrorReporter.INVALID_STATUS_LINE, true).serve();
     }
 
     private void serve() throws IOException {
@@ -52,7 +61,7 @@ final class HttpProxyHandler {
         try {
             client.socket().setSoTimeout(ProxyLimits.REQUEST_TIMEOUT_MILLIS);
             request = requests.readHead(HttpRequest.class);
-            target = HttpTarget.of(request);
+            target = HttpTarget.of(request, trustsHostHeader);
             failure = HttpResponseStatus.BAD_GATEWAY;
             server = previous != null && !request.method().equals(HttpMethod.CONNECT) && previous.isReusableFor(target)
                     ? previous.server()

@@ -1,5 +1,6 @@
 package io.wgfabric.peer.proxy;
 
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import java.io.IOException;
@@ -19,9 +20,14 @@ record HttpTarget(InetSocketAddress address, String authority, String path) {
     private static final Pattern URL = Pattern.compile(
             "(?i)http://(?<authority>(?:\\[(?<v6>[0-9a-f:.]+)]|(?<host>[\\w.-]+))(?::(?<port>\\d{1,5}))?)(?<path>[/?][!-~]*)?");
 
-    static HttpTarget of(HttpRequest request) throws IOException {
+    /** @param trustsHostHeader whether a request may name its target only in the Host header */
+    static HttpTarget of(HttpRequest request, boolean trustsHostHeader) throws IOException {
         boolean isTunnel = request.method().equals(HttpMethod.CONNECT);
-        Matcher url = URL.matcher((isTunnel ? "http://" : "") + request.uri());
+        String prefix = isTunnel ? "http://" : "";
+        if (trustsHostHeader && request.uri().startsWith("/")) {
+            prefix = "http://" + request.headers().get(HttpHeaderNames.HOST, "");
+        }
+        Matcher url = URL.matcher(prefix + request.uri());
         int port = url.matches()
                 ? Integer.parseInt(Objects.requireNonNullElse(url.group("port"), isTunnel ? "0" : "80"))
                 : 0;

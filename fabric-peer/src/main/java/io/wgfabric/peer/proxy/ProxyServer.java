@@ -48,7 +48,7 @@ public final class ProxyServer implements Closeable {
     }
 
     public InetSocketAddress bindHttp(InetSocketAddress local, SocketProvider overlay) throws IOException {
-        return bind(SocketProvider.HOST, local, HttpProxyHandler.of(overlay, HttpErrorReporter.RESPONSE));
+        return bind(SocketProvider.HOST, local, HttpProxyHandler.forAnyClient(overlay));
     }
 
     /** Binds an HTTP proxy on a loopback port that serves only this process. */
@@ -56,7 +56,7 @@ public final class ProxyServer implements Closeable {
             throws IOException {
         ServerSocket listener = listen(SocketProvider.HOST, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         var acceptor = new OwnClientAcceptor(listener, lister);
-        var handler = HttpProxyHandler.of(overlay, HttpErrorReporter.INVALID_STATUS_LINE);
+        var handler = HttpProxyHandler.forThisProcess(overlay);
         return addLoop(listener, () -> acceptor.acceptBatch(socket -> serve(socket, handler)));
     }
 

@@ -130,7 +130,7 @@ final class HttpProxyTest extends ProxyTestBase {
 
     @ParameterizedTest
     @CsvSource({
-        "GET / HTTP/1.1, 400",
+        "GET / HTTP/1.1|Host: a:PORT, 400",
         "nonsense, 400",
         "GET https://a/ HTTP/1.1, 400",
         "CONNECT a:65536 HTTP/1.1, 400",
