@@ -1,6 +1,7 @@
 package io.wgfabric.agent.udp;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
@@ -43,6 +44,13 @@ public final class UdpSocket implements AutoCloseable {
 
     /** The requested size of the kernel's socket buffers. The kernel caps it at {@code net.core.rmem_max}. */
     private static final int KERNEL_BUFFER_BYTES = 4 << 20;
+
+    /**
+     * One direct arena with chunks of 1 MiB. Netty's default allocator can free the memory of each large buffer, which
+     * on Java 25 takes a handshake with every thread of the JVM.
+     */
+    private static final PooledByteBufAllocator ALLOCATOR =
+            new PooledByteBufAllocator(true, 0, 1, 8192, 7, 0, 0, false);
 
     /** The number of reads after which the other sockets of the loop get their turn. */
     private static final int READS_PER_TURN = 64;
@@ -125,6 +133,7 @@ public final class UdpSocket implements AutoCloseable {
             throws IOException {
         Channel channel = open(loop, address.getAddress());
         UdpSocket socket = new UdpSocket(channel, enableOffload(channel) ? MAX_BATCH_DATAGRAMS : 1);
+        channel.config().setAllocator(ALLOCATOR);
         channel.config().setOption(ChannelOption.SO_RCVBUF, KERNEL_BUFFER_BYTES);
         channel.config().setOption(ChannelOption.SO_SNDBUF, KERNEL_BUFFER_BYTES);
         channel.config()
