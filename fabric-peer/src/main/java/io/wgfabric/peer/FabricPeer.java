@@ -13,12 +13,16 @@ import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.peer.netstack.Deadline;
 import io.wgfabric.peer.node.UserspaceNode;
 import io.wgfabric.peer.proxy.OverlayProxySelector;
+import io.wgfabric.peer.proxy.OverlaySocketProvider;
+import io.wgfabric.peer.proxy.ProxyServer;
+import io.wgfabric.peer.proxy.SocketProvider;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -61,6 +65,7 @@ public final class FabricPeer implements Closeable {
     private final SocketFactory socketFactory;
     private final ServerSocketFactory serverSocketFactory;
     private final OverlayProxySelector proxySelector;
+    private final ProxyServer exposedPorts = new ProxyServer();
 
     private FabricPeer(UserspaceNode node) {
         this.node = node;
@@ -155,6 +160,21 @@ public final class FabricPeer implements Closeable {
     }
 
     /**
+     * Forwards a TCP port of the overlay to a server on the host's network until this peer is closed. Use it for servers
+     * that take no socket factory, such as Tomcat, Jetty and Netty. The server sees local connections and no {@link Caller},
+     * so restrict the port with the access policy. Each connection takes two threads.
+     *
+     * @param port as for {@link #listen}
+     * @return the overlay port
+     */
+    public int expose(int port, InetSocketAddress server) throws IOException {
+        InetSocketAddress bound = exposedPorts.bindTcpForward(
+                new OverlaySocketProvider(node), new InetSocketAddress(port), SocketProvider.HOST, server);
+        exposedPorts.start();
+        return bound.getPort();
+    }
+
+    /**
      * Opens a unicast UDP socket on all overlay addresses. Unlike the JDK's, it receives into a packet's whole array from
      * the offset on, whatever the packet's length.
      *
@@ -231,6 +251,7 @@ public final class FabricPeer implements Closeable {
     public void close() throws IOException {
         RUNNING.remove(this);
         proxySelector.close();
+        exposedPorts.close();
         node.close();
     }
 

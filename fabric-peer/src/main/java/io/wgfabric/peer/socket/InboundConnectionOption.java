@@ -10,7 +10,7 @@ import java.net.SocketOption;
 record InboundConnectionOption(OverlaySockets owner) implements SocketOption<Netstack.Connection> {
     @Override
     public String name() {
-        return "FABRIC_INBOUND_CONNECTION";
+        return "INBOUND_CONNECTION";
     }
 
     @Override
