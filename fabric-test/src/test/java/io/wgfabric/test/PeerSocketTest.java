@@ -30,17 +30,6 @@ import org.junit.jupiter.api.Timeout;
 /** Runs the same tests on the JDK's sockets and on a peer's, and then tests what only a peer's sockets do. */
 @Tag("peer")
 @Timeout(120)
-@Test void exposesAServerOnTheHost() throws IOException {
-try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-Socket client = web.connect("db", db.expose(0, (InetSocketAddress) server.getLocalSocketAddress()));
-Socket accepted = server.accept()) {
-client.getOutputStream().write(1);
-accepted.getOutputStream().write(accepted.getInputStream().read() + 1);
-assertEquals(2, client.getInputStream().read());
-assertTrue(db.caller(accepted).isEmpty());
-}
-}
-
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class PeerSocketTest {
     private TestFabric fabric;
@@ -78,6 +67,18 @@ final class PeerSocketTest {
     final class OverlayIpv6 extends SocketContractTest {
         OverlayIpv6() {
             super(Host.of(web, Inet6Address.class), Host.of(db, Inet6Address.class));
+        }
+    }
+
+    @Test
+    void exposesAServerOnTheHost() throws IOException {
+        try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                Socket client = web.connect("db", db.expose(0, (InetSocketAddress) server.getLocalSocketAddress()));
+                Socket accepted = server.accept()) {
+            client.getOutputStream().write(1);
+            accepted.getOutputStream().write(accepted.getInputStream().read() + 1);
+            assertEquals(2, client.getInputStream().read());
+            assertTrue(db.caller(accepted).isEmpty());
         }
     }
 
