@@ -740,6 +740,7 @@
                 <includes>
                   <include>io.wgfabric.api</include>
                   <include>io.wgfabric.test</include>
+                  <include>io.wgfabric.peer.Caller*</include>
                   <include>io.wgfabric.peer.Fabric*</include>
                   <include>io.wgfabric.manager.EmbeddedManager*</include>
                   <include>io.wgfabric.manager.ManagerTlsConfig*</include>
