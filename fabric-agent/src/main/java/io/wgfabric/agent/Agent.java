@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It runs separate threads so that an unreachable network blocks none of the others: one receives netmaps
  * ({@link NetmapReceiver}), one reconciles the interfaces ({@link ReconcileLoop}), one reports to the managers
- * ({@link StatusReporter}), and one connects to peers ({@link PeerConnectionManager}). If all managers are down, the agent keeps using the last verified netmap, even across
- * restarts.
+ * ({@link StatusReporter}), and one connects to peers ({@link io.wgfabric.agent.paths.PeerConnectionManager}). If all
+ * managers are down, the agent keeps using the last verified netmap, even across restarts.
  */
 public final class Agent implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(Agent.class.getName());
