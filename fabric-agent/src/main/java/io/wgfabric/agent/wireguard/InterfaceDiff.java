@@ -14,6 +14,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the changes between the actual and desired state of one WireGuard interface. */
@@ -77,10 +79,37 @@ final class InterfaceDiff {
         return keepExisting ? entry.presharedKey() : desiredPsk;
     }
 
+    /**
+     * The spare interface lacks the peers whose longer prefixes take precedence on the main one. Their ranges are removed
+     * instead, or an exit node could send from the address of any node during its key rotation.
+     */
+    private Set<Prefix> allowedIps(DesiredPeer peer) {
+        return slot == ObservedWireGuardState.MAIN
+                ? peer.allowedIps()
+                : peer.allowedIps().stream()
+                        .flatMap(prefix -> subtract(
+                                prefix,
+                                desired.pools().stream()
+                                        .filter(routed -> routed.length() > prefix.length())
+                                        .toList()))
+                        .collect(Collectors.toSet());
+    }
+
+    private static Stream<Prefix> subtract(Prefix prefix, List<Prefix> ranges) {
+        List<Prefix> inside = ranges.stream().filter(prefix::contains).toList();
+        if (inside.isEmpty()) {
+            return Stream.of(prefix);
+        }
+        return inside.contains(prefix)
+                ? Stream.empty()
+                : Stream.of(prefix.address(), prefix.at(prefix.size().shiftRight(1)))
+                        .flatMap(half -> subtract(Prefix.of(half, prefix.length() + 1), inside));
+    }
+
     private PeerConfig peerConfig(
             DesiredPeer peer, PublicKey peerKey, PresharedKey psk, PeerMigrationPlanner assignment) {
         if (!peer.initiator()) {
-            return new PeerConfig(peerKey, peer.allowedIps(), peer.onDemand() ? peer.endpoint(slot) : null, 0, psk);
+            return new PeerConfig(peerKey, allowedIps(peer), peer.onDemand() ? peer.endpoint(slot) : null, 0, psk);
         }
         int keepalive = 0;
         if (peer.slot() == slot) {
@@ -90,7 +119,7 @@ final class InterfaceDiff {
         } else if (assignment.uses(peer, slot)) {
             keepalive = peer.keepaliveSeconds();
         }
-        return new PeerConfig(peerKey, peer.allowedIps(), peer.endpoint(slot), keepalive, psk);
+        return new PeerConfig(peerKey, allowedIps(peer), peer.endpoint(slot), keepalive, psk);
     }
 
     /**

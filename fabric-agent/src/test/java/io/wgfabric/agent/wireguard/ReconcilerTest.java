@@ -13,6 +13,7 @@ import io.wgfabric.api.net.PublicKey;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -75,6 +76,19 @@ class ReconcilerTest {
         assertEquals(new ReconcilePlan(List.of(), Set.of()), apply(network(MAIN, null, asInitiator(0, PEER_MAIN))));
         assertFalse(backend.read().spare().exists());
         assertEquals(2, backend.read().main().routes().size());
+    }
+
+    @Test
+    void exitNodeCannotSendAsAnotherNodeOnTheSpareInterface() {
+        Set<Prefix> routes = Set.of(PEER_V4, Prefix.parse("0.0.0.0/0"), Prefix.parse("::/0"));
+        apply(network(
+                MAIN, SPARE, new DesiredPeer("b", routes, PEER_MAIN, PEER_SPARE, 1, true, ENDPOINT_A, ENDPOINT_B, 25)));
+        Set<Prefix> allowed = peer(1, PEER_SPARE).allowedIps();
+        assertEquals(
+                List.of("100.63.255.255", "100.64.0.2", "100.65.0.0", "2001:db8::1"),
+                Stream.of("100.63.255.255", "100.64.0.2", "100.64.0.3", "100.65.0.0", "fd77::3", "2001:db8::1")
+                        .filter(source -> allowed.stream().anyMatch(prefix -> prefix.contains(Address.parse(source))))
+                        .toList());
     }
 
     @Test
