@@ -32,11 +32,13 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UserspaceNode implements Closeable {
     private static final Logger LOGGER = System.getLogger(UserspaceNode.class.getName());
+    private static final int LOCK_RETRIES = 10;
+    private static final Duration LOCK_RETRY_DELAY = Duration.ofMillis(50);
 
     private static final String INTERFACE_NAME = "userspace";
 
@@ -103,7 +107,7 @@ public final class UserspaceNode implements Closeable {
                     + " belongs to a node that is not a userspace peer; choose another directory");
         }
         AtomicFiles.createDirectory(store.directory());
-        DirectoryLock lock = DirectoryLock.tryAcquire(store.directory())
+        DirectoryLock lock = acquireLock(store.directory())
                 .orElseThrow(() -> new IOException("data directory " + store.directory()
                         + " is in use; stop the other node, or choose another directory"));
         var reservations = new PortReservations();
@@ -119,6 +123,16 @@ public final class UserspaceNode implements Closeable {
             lock.close();
             throw e;
         }
+    }
+
+    /** Retries briefly, because 'fabric peer status' takes the lock to test whether the node runs. */
+    private static Optional<DirectoryLock> acquireLock(Path directory) throws IOException {
+        Optional<DirectoryLock> lock = DirectoryLock.tryAcquire(directory);
+        for (int retry = 0; lock.isEmpty() && retry < LOCK_RETRIES; retry++) {
+            LockSupport.parkNanos(LOCK_RETRY_DELAY.toNanos());
+            lock = DirectoryLock.tryAcquire(directory);
+        }
+        return lock;
     }
 
     /**

@@ -23,6 +23,9 @@ final class MessageCodec implements Closeable {
     /** The estimated memory of a decoded header, besides its text. */
     private static final int HEADER_OVERHEAD_BYTES = 128;
 
+    private static final int MAX_STEP_BYTES = 8 << 10;
+    private static final int MAX_STEP_LINES = MAX_STEP_BYTES / HEADER_OVERHEAD_BYTES;
+
     private final Connection connection;
     private final EmbeddedChannel channel = new EmbeddedChannel();
 
@@ -53,8 +56,16 @@ final class MessageCodec implements Closeable {
         });
     }
 
+    /** Reads in small steps, because the decoder retains whatever part of the next head follows the body. */
     HttpContent readContent() throws IOException {
-        return read(HttpContent.class, ByteBuf::readableBytes);
+        return read(HttpContent.class, input -> {
+            int limit = Math.min(input.readableBytes(), MAX_STEP_BYTES);
+            int length = 0;
+            for (int lines = 0; length < limit && lines < MAX_STEP_LINES; length++) {
+                lines += input.getByte(input.readerIndex() + length) == NEWLINE ? 1 : 0;
+            }
+            return length;
+        });
     }
 
     boolean hasMessage() {

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -32,6 +33,7 @@ public final class ProxyServer implements Closeable {
     private final List<Closeable> listeners = new ArrayList<>();
     private final List<SocketTask> loops = new ArrayList<>();
     private final Set<ProxySession> sessions = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger udpForwards = new AtomicInteger();
     private Deadline nextWarning = Deadline.after(Duration.ZERO);
     private boolean closed;
 
@@ -83,7 +85,9 @@ public final class ProxyServer implements Closeable {
             throws IOException {
         requireOpen();
         DatagramSocket listener = from.newDatagramSocket(local);
-        var forwarder = new UdpForwarder(listener, to, target);
+        udpForwards.incrementAndGet();
+        var forwarder = new UdpForwarder(
+                listener, to, target, () -> Math.max(1, ProxyLimits.MAX_UDP_FLOWS / udpForwards.get()));
         listeners.add(forwarder);
         loops.add(() -> repeatUntilClosed(forwarder::run));
         return new InetSocketAddress(local.getAddress(), listener.getLocalPort());
@@ -133,9 +137,10 @@ public final class ProxyServer implements Closeable {
     private synchronized void serve(Socket socket, ProxySession.Handler handler) {
         try {
             requireOpen();
-            if (sessions.size() >= maxSessions) {
-                throw new IOException(
-                        "the limit of " + maxSessions + " connections, which depends on -Xmx, is reached");
+            // Remote clients must not lock out the local ones.
+            int limit = socket.getInetAddress().isLoopbackAddress() ? maxSessions : maxSessions - maxSessions / 8;
+            if (sessions.size() >= limit) {
+                throw new IOException("the limit of " + limit + " connections, which depends on -Xmx, is reached");
             }
             var session = new ProxySession(socket);
             SocketTask.start(() -> {

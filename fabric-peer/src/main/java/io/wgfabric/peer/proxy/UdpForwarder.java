@@ -11,22 +11,25 @@ import java.net.UnknownHostException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntSupplier;
 
 /** Forwards a UDP port. Each sender gets its own socket to the target, so that replies find their way back. Thread-safe. */
 final class UdpForwarder implements Closeable {
     private final DatagramSocket listener;
     private final SocketProvider network;
     private final InetSocketAddress target;
+    private final IntSupplier maxFlows;
 
     /** By sender, with the least recently active first. */
     private final Map<SocketAddress, Flow> flows = new LinkedHashMap<>(16, 0.75f, true);
 
     private record Flow(DatagramSocket socket, InetSocketAddress destination, AtomicBoolean hasSent) {}
 
-    UdpForwarder(DatagramSocket listener, SocketProvider network, InetSocketAddress target) {
+    UdpForwarder(DatagramSocket listener, SocketProvider network, InetSocketAddress target, IntSupplier maxFlows) {
         this.listener = listener;
         this.network = network;
         this.target = target;
+        this.maxFlows = maxFlows;
     }
 
     void run() throws IOException {
@@ -47,7 +50,7 @@ final class UdpForwarder implements Closeable {
             return existing;
         }
         InetSocketAddress destination = resolveTarget();
-        if (flows.size() >= ProxyLimits.MAX_UDP_FLOWS) {
+        if (flows.size() >= maxFlows.getAsInt()) {
             var eldest = flows.entrySet().iterator().next();
             remove(eldest.getKey(), eldest.getValue());
         }

@@ -276,6 +276,8 @@ final class TcpSocketImpl extends SocketImpl {
         }
         if (port != 0 && options.get(SO_LINGER).equals(0)) {
             sockets.netstack().reset(localport, new InetSocketAddress(address, port));
+            // That request fails without a free file descriptor.
+            Optional.ofNullable(channel).ifPresent(HelperChannel::abort);
         }
         Optional.ofNullable(channel).ifPresent(HelperChannel::close);
     }
