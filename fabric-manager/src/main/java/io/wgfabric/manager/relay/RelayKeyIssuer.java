@@ -17,7 +17,7 @@ public final class RelayKeyIssuer {
         this.sealingKey = sealingKey;
     }
 
-    /** @throws CryptoException if this manager does not have the cluster's current sealing key */
+    /** @throws io.wgfabric.core.crypto.CryptoException if this manager lacks the current sealing key */
     public Bytes keyOf(NodeId node) {
         byte[] label = ("wgfabric relay key 1\n" + node).getBytes(StandardCharsets.US_ASCII);
         return Bytes.of(StunMessage.hmac(sealingKey.get(), label));

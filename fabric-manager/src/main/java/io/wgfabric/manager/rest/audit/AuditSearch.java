@@ -47,7 +47,8 @@ public final class AuditSearch {
     /**
      * Reads the filters and the cursor from a request's query parameters.
      *
-     * @throws ProblemDetailsException if one is empty, malformed or longer than 256 characters
+     * @throws io.wgfabric.manager.rest.routing.ProblemDetailsException if one is empty, malformed or
+     *     longer than 256 characters
      */
     public AuditSearch(RestExchange exchange) {
         before = exchange.numberParam("before", Long.MAX_VALUE, 0, Long.MAX_VALUE);
