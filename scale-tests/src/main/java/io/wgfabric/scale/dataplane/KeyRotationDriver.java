@@ -12,10 +12,10 @@ import java.util.stream.IntStream;
 import tools.jackson.databind.JsonNode;
 
 /** Triggers WireGuard key rotations and measures their duration. */
-final class KeyRotationDriver {
+public final class KeyRotationDriver {
     private final FabricCluster fabric;
 
-    KeyRotationDriver(FabricCluster fabric) {
+    public KeyRotationDriver(FabricCluster fabric) {
         this.fabric = fabric;
     }
 
@@ -28,6 +28,29 @@ final class KeyRotationDriver {
                     return awaitCompletion(oldKeys);
                 })
                 .toList();
+    }
+
+    /** Requests the key rotations of all given nodes at once, and waits for them. */
+    public void rotate(List<FabricNode> nodes) {
+        Map<FabricNode, Set<String>> oldKeys = new HashMap<>();
+        nodes.forEach(node -> oldKeys.put(
+                node, FabricCluster.publicKeys(fabric.restClient().sendWithRetry("GET", "/v1/nodes/" + node, null))));
+        nodes.forEach(this::startRotation);
+        awaitCompletion(oldKeys);
+    }
+
+    /** Turns pre-shared keys {@code on} or {@code off}, and waits for the resulting key rotations. */
+    public Duration setPresharedKeys(String state) {
+        long start = System.nanoTime();
+        fabric.runCliJson("mesh", "set", "--pre-shared-keys", state);
+        Await.until("all nodes to apply the PSK setting", this::isRotationComplete);
+        return Duration.ofNanos(System.nanoTime() - start);
+    }
+
+    /** Returns whether no node still needs a key rotation. Returns false if the manager is too busy to respond. */
+    boolean isRotationComplete() {
+        return fabric.restClient().get("/v1/mesh").path("toBeRotated").asLong(-1) == 0
+                && fabric.nodes().stream().allMatch(this::isIdle);
     }
 
     Map<FabricNode, Set<String>> currentKeys(List<FabricNode> nodes) {

@@ -108,7 +108,7 @@ final class PacketLossTestHarness {
             Set<FabricNode> excludedNodes,
             Function<UdpTrafficDriver, String> action) {
         try (IperfStream tcp = IperfStream.between(tcpPair.first(), tcpPair.second(), fabric.logDirectory());
-                TcpStallMonitor stalls = TcpStallMonitor.between(fabric, tcpPair.first(), tcpPair.second());
+                TcpStallMonitor stalls = TcpStallMonitor.between(tcpPair.first(), tcpPair.second());
                 UdpTrafficDriver udp = UdpTrafficDriver.start(fabric, pairs, DATAGRAM_INTERVAL)) {
             SocketBufferDrops dropsBefore = SocketBufferDrops.of(fabric.nodes());
             udp.awaitDelivery(flow -> true, Await.DEFAULT_TIMEOUT);

@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
  * sockets of WireGuard and of the UDP probes. A CPU-starved machine loses packets this way regardless of the WireGuard
  * configuration.
  */
-record SocketBufferDrops(Map<String, Long> byNode) {
-    static SocketBufferDrops of(List<FabricNode> nodes) {
+public record SocketBufferDrops(Map<String, Long> byNode) {
+    public static SocketBufferDrops of(List<FabricNode> nodes) {
         Map<String, Long> counts = new TreeMap<>();
         for (FabricNode node : nodes) {
             String snmp = node.host().runChecked("cat", "/proc/net/snmp").out();

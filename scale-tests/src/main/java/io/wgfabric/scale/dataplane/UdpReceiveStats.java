@@ -13,7 +13,7 @@ import java.util.List;
  * @param silences the gaps longer than {@link DatagramLossTracker#GAP_THRESHOLD_MILLIS}, at most
  *     {@link DatagramLossTracker#MAX_GAPS}
  */
-record UdpReceiveStats(
+public record UdpReceiveStats(
         int from,
         long received,
         long duplicates,
@@ -24,5 +24,5 @@ record UdpReceiveStats(
         List<ArrivalGap> silences) {
 
     /** A period in which no datagram arrived. {@code missing} counts the sequence numbers skipped during it. */
-    record ArrivalGap(long atNanos, double millis, long missing) {}
+    public record ArrivalGap(long atNanos, double millis, long missing) {}
 }

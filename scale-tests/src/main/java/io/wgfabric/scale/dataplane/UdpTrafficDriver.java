@@ -1,16 +1,13 @@
 package io.wgfabric.scale.dataplane;
 
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.scale.dataplane.UdpProbeMain.ProbeStats;
-import io.wgfabric.scale.dataplane.UdpProbeMain.SendCount;
+import io.wgfabric.scale.dataplane.UdpProbe.ProbeStats;
+import io.wgfabric.scale.dataplane.UdpProbe.SendCount;
+import io.wgfabric.scale.probe.ProbeClient;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.TestClusterException;
-import java.io.BufferedWriter;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -24,21 +21,21 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
 /** Runs bidirectional UDP traffic between pairs of nodes and collects loss statistics. Not thread-safe. */
-final class UdpTrafficDriver implements AutoCloseable {
+public final class UdpTrafficDriver implements AutoCloseable {
     /** How long to wait for in-flight datagrams after sending stops. Any that are still missing count as lost. */
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final List<FabricNode> nodes;
-    private final Map<FabricNode, ProbeProcess> probes = new LinkedHashMap<>();
+    private final Map<FabricNode, ProbeClient> probes = new LinkedHashMap<>();
 
     private UdpTrafficDriver(List<FabricNode> nodes) {
         this.nodes = nodes;
     }
 
     /** Two nodes that exchange datagrams. */
-    record NodePair(FabricNode first, FabricNode second) {
+    public record NodePair(FabricNode first, FabricNode second) {
         private boolean contains(FabricNode node) {
             return first == node || second == node;
         }
@@ -47,7 +44,7 @@ final class UdpTrafficDriver implements AutoCloseable {
             return first == node ? second : first;
         }
 
-        static List<NodePair> all(List<FabricNode> nodes) {
+        public static List<NodePair> all(List<FabricNode> nodes) {
             List<NodePair> pairs = new ArrayList<>();
             for (int i = 0; i < nodes.size(); i++) {
                 for (FabricNode other : nodes.subList(i + 1, nodes.size())) {
@@ -58,7 +55,7 @@ final class UdpTrafficDriver implements AutoCloseable {
         }
 
         /** Pairs one node with each of the others. */
-        static List<NodePair> star(FabricNode center, List<FabricNode> others) {
+        public static List<NodePair> star(FabricNode center, List<FabricNode> others) {
             return others.stream()
                     .filter(other -> other != center)
                     .map(other -> new NodePair(center, other))
@@ -67,9 +64,9 @@ final class UdpTrafficDriver implements AutoCloseable {
     }
 
     /** The statistics of the datagrams sent from one node to another. */
-    record UdpFlow(
+    public record UdpFlow(
             FabricNode from, FabricNode to, long sent, UdpReceiveStats receiveStats, double maxSenderPauseMillis) {
-        long lost() {
+        public long lost() {
             return sent - receiveStats.received();
         }
 
@@ -78,68 +75,33 @@ final class UdpTrafficDriver implements AutoCloseable {
         }
     }
 
-    private record ProbeProcess(Process process) {
-
-        void sendCommand(String command) throws IOException {
-            BufferedWriter in = process.outputWriter(StandardCharsets.UTF_8);
-            in.write(command + "\n");
-            in.flush();
-        }
-
-        ProbeStats readStats() throws IOException {
-            String line = process.inputReader(StandardCharsets.UTF_8).readLine();
-            if (line == null) {
-                throw new IOException("UDP probe process exited unexpectedly");
-            }
-            return Json.mapper().readValue(line, ProbeStats.class);
-        }
-    }
-
     /** Starts sending one datagram per interval in each direction between the given pairs of nodes. */
-    static UdpTrafficDriver start(FabricCluster fabric, List<NodePair> pairs, Duration interval) {
+    public static UdpTrafficDriver start(FabricCluster fabric, List<NodePair> pairs, Duration interval) {
         List<FabricNode> nodes = fabric.nodes().stream()
                 .filter(node -> pairs.stream().anyMatch(pair -> pair.contains(node)))
                 .toList();
         UdpTrafficDriver driver = new UdpTrafficDriver(nodes);
         try {
-            for (FabricNode node : nodes) {
-                driver.probes.put(node, new ProbeProcess(driver.launch(node, pairs, interval)));
-            }
-            driver.readStats();
-            driver.sendCommand("go");
-            driver.readStats();
+            nodes.forEach(node -> driver.launch(node, pairs, interval));
+            driver.probes.values().forEach(probe -> probe.call("go"));
             return driver;
-        } catch (IOException e) {
+        } catch (TestClusterException e) {
             driver.close();
-            throw new TestClusterException("cannot start the UDP probes: " + e.getMessage(), e);
+            throw e;
         }
     }
 
-    private Process launch(FabricNode node, List<NodePair> pairs, Duration interval) {
-        List<String> command = new ArrayList<>(JavaCommandLineBuilder.forMainClass(UdpProbeMain.class));
-        command.add(Integer.toString(nodes.indexOf(node)));
-        command.add(Long.toString(interval.toMillis()));
+    private void launch(FabricNode node, List<NodePair> pairs, Duration interval) {
+        List<String> partners = new ArrayList<>();
         for (NodePair pair : pairs) {
             if (pair.contains(node)) {
                 FabricNode partner = pair.partner(node);
-                command.add(nodes.indexOf(partner) + "=" + partner.v4());
+                partners.add(nodes.indexOf(partner) + "=" + partner.v4());
             }
         }
-        return node.host().spawnPiped(command);
-    }
-
-    private void sendCommand(String command) throws IOException {
-        for (ProbeProcess probe : probes.values()) {
-            probe.sendCommand(command);
-        }
-    }
-
-    private Map<FabricNode, ProbeStats> readStats() throws IOException {
-        Map<FabricNode, ProbeStats> statsByNode = new LinkedHashMap<>();
-        for (Map.Entry<FabricNode, ProbeProcess> probe : probes.entrySet()) {
-            statsByNode.put(probe.getKey(), probe.getValue().readStats());
-        }
-        return statsByNode;
+        var probe = new ProbeClient(node.host(), UdpProbe.class);
+        probes.put(node, probe);
+        probe.call("configure", nodes.indexOf(node), interval.toMillis(), partners);
     }
 
     /** Returns the statistics so far. A few datagrams are always still in flight. */
@@ -148,16 +110,14 @@ final class UdpTrafficDriver implements AutoCloseable {
     }
 
     private List<UdpFlow> query(String command) {
-        try {
-            sendCommand(command);
-            return toFlows(readStats());
-        } catch (IOException e) {
-            throw new TestClusterException("cannot query the UDP probes: " + e.getMessage(), e);
-        }
+        Map<FabricNode, ProbeStats> statsByNode = new LinkedHashMap<>();
+        probes.forEach(
+                (node, probe) -> statsByNode.put(node, Json.mapper().readValue(probe.call(command), ProbeStats.class)));
+        return toFlows(statsByNode);
     }
 
     /** Waits until every flow that matches the filter has delivered a new datagram, and returns the elapsed time. */
-    Duration awaitDelivery(Predicate<UdpFlow> filter, Duration timeout) {
+    public Duration awaitDelivery(Predicate<UdpFlow> filter, Duration timeout) {
         long start = System.nanoTime();
         Map<String, Long> before = receivedCounts(currentFlows());
         while (true) {
@@ -191,7 +151,7 @@ final class UdpTrafficDriver implements AutoCloseable {
     }
 
     /** Stops sending, waits for in-flight datagrams and returns the final statistics. */
-    List<UdpFlow> stop() {
+    public List<UdpFlow> stop() {
         List<UdpFlow> flows = query("stop");
         long deadline = System.nanoTime() + DRAIN_TIMEOUT.toNanos();
         while (flows.stream().anyMatch(entry -> entry.lost() > 0) && System.nanoTime() < deadline) {
@@ -249,6 +209,6 @@ final class UdpTrafficDriver implements AutoCloseable {
 
     @Override
     public void close() {
-        probes.values().forEach(probe -> probe.process().destroyForcibly());
+        probes.values().forEach(ProbeClient::close);
     }
 }

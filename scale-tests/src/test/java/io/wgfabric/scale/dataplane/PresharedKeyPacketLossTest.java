@@ -33,19 +33,6 @@ final class PresharedKeyPacketLossTest {
         return cluster.node("p" + number);
     }
 
-    private Duration setPresharedKeys(String state) {
-        long start = System.nanoTime();
-        cluster.runCliJson("mesh", "set", "--pre-shared-keys", state);
-        Await.until("all nodes to apply the PSK setting", Await.DEFAULT_TIMEOUT, this::isRotationComplete);
-        return Duration.ofNanos(System.nanoTime() - start);
-    }
-
-    /** Returns whether no node still needs a key rotation. Returns false if the manager is too busy to respond. */
-    private boolean isRotationComplete() {
-        return cluster.restClient().get("/v1/mesh").path("toBeRotated").asLong(-1) == 0
-                && cluster.nodes().stream().allMatch(rotations::isIdle);
-    }
-
     /** Returns the PSK that each node has configured for each peer, keyed by {@code "node peer"}. */
     private Map<String, String> presharedKeys() {
         Map<String, String> names = new HashMap<>();
@@ -77,7 +64,7 @@ final class PresharedKeyPacketLossTest {
         List<NodePair> pairs = NodePair.all(cluster.peers());
         PacketLossTestHarness.TrafficResult outcome =
                 traffic.runDuring("enable and rotate PSKs", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
-                    Duration enableTime = setPresharedKeys("on");
+                    Duration enableTime = rotations.setPresharedKeys("on");
                     Map<String, String> initialKeys = presharedKeys();
                     assertUniqueKeyPerPair(initialKeys);
                     List<Duration> rotationTimes = rotations.rotateWithCli(peer(1), 1);
@@ -126,11 +113,11 @@ final class PresharedKeyPacketLossTest {
     @Test
     @Order(3)
     void disablingPsksLosesNoPackets() {
-        Await.until("pending key rotations to finish", Await.DEFAULT_TIMEOUT, this::isRotationComplete);
+        Await.until("pending key rotations to finish", Await.DEFAULT_TIMEOUT, rotations::isRotationComplete);
         List<NodePair> pairs = NodePair.all(cluster.peers());
         PacketLossTestHarness.TrafficResult outcome =
                 traffic.runDuring("disable PSKs", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
-                    Duration disableTime = setPresharedKeys("off");
+                    Duration disableTime = rotations.setPresharedKeys("off");
                     assertEquals(Map.of(), presharedKeys());
                     return "PSKs removed from all nodes after " + Durations.format(disableTime);
                 });

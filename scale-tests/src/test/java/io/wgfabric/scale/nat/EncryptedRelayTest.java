@@ -10,7 +10,6 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.PingStats;
 import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
 import io.wgfabric.simulation.netns.NatRouter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -37,12 +36,6 @@ final class EncryptedRelayTest extends NamespaceTestBase {
     private static final Duration PING_INTERVAL = Duration.ofMillis(Integer.getInteger("fabric.ping.millis", 20));
     private static final Duration GRID_PING_INTERVAL = PING_INTERVAL.multipliedBy(5);
     private static final String MARKER = "plaintext-marker";
-    private static final String BLOCK_UDP = """
-            table inet lab-no-udp {
-                chain out { type filter hook postrouting priority filter; oifname "eth0" meta l4proto udp drop; }
-                chain in { type filter hook prerouting priority filter; iifname "eth0" meta l4proto udp drop; }
-            }
-            """;
 
     private final FabricNode open = addPeer("public");
     private final FabricNode cone1 = cluster.addPeer(addHostBehindNat("cone1", NatRouter.Mapping.INDEPENDENT));
@@ -59,24 +52,6 @@ final class EncryptedRelayTest extends NamespaceTestBase {
                 "the TLS relays",
                 () -> Stream.of(noUdp, proxied)
                         .allMatch(peer -> peer.relayTransports().equals(Set.of("TLS"))));
-    }
-
-    private static NamespaceTestHost withoutUdp(NamespaceTestHost host) {
-        host.nft(BLOCK_UDP);
-        return host;
-    }
-
-    private NamespaceTestHost behindProxy(NamespaceTestHost host) {
-        NamespaceTestHost proxy = addHost("proxy");
-        proxy.sh(
-                "printf 'Port 3128\\nConnectPort 7443\\n' >/run/proxy.conf; tinyproxy -c /run/proxy.conf >/dev/null 2>&1");
-        host.nft("""
-                table inet lab-proxy-only {
-                    chain out { type filter hook postrouting priority filter; oifname "eth0" meta l4proto tcp ip daddr != %s drop; }
-                }
-                """.formatted(proxy.address()));
-        host.setWrapper(List.of("env", "HTTPS_PROXY=" + proxy.address() + ":3128"));
-        return host;
     }
 
     @Test

@@ -39,16 +39,6 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
               - {from: "node:laptop", to: "tag:db", deny: [tcp, udp]}
             """;
 
-    /** The nftables ruleset that drops direct WireGuard packets between peers, but not those to or from managers. */
-    private static final String BLOCK_DIRECT_PATHS = """
-            table inet lab-apart {
-              chain between {
-                type filter hook forward priority 0;
-                ip saddr 198.51.100.0/24 ip daddr 198.51.100.0/24 udp dport { 51820, 51821 } drop
-              }
-            }
-            """;
-
     /** The probed connections that the policy allows, as {@code "source destination port"}. */
     private static final Set<String> ALLOWED = Set.of(
             "m1 web 22",

@@ -4,9 +4,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.netns.NamespaceTestHost;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -148,32 +146,5 @@ abstract class MultiSiteTestBase extends NamespaceTestBase {
                         flows.open(from.host(), from.v4(), to.host(), to.v4(), port),
                         flows.open(from.host(), from.v6(), to.host(), to.v6(), port)))
                 .toList();
-    }
-
-    /** Applies a policy with these YAML rules and waits until all agents enforce it. */
-    final void setPolicy(String... rules) {
-        Path file = TestFileUtils.write(network.directory().resolve("policy.yaml"), "rules: " + List.of(rules));
-        change("policy", "set", file.toString());
-    }
-
-    final void removePolicy() {
-        if (cluster.restClient().get("/v1/policy").hasNonNull("policy")) {
-            change("policy", "revert", "0");
-        }
-    }
-
-    /** Runs a CLI command that changes every netmap, and waits until all running agents have applied it. */
-    final void change(String... command) {
-        long before = cluster.restClient().get("/v1/status").path("revision").asLong();
-        cluster.runCliJson(command);
-        for (FabricNode node : cluster.runningNodes()) {
-            await(
-                    node + " to apply the change",
-                    () -> cluster.restClient()
-                                    .get("/v1/nodes/" + node)
-                                    .path("applied")
-                                    .asLong()
-                            > before);
-        }
     }
 }

@@ -28,10 +28,27 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 public abstract class NamespaceTestBase {
-    static final Duration TIMEOUT = Duration.ofSeconds(60);
+    protected static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** The name of the nftables table that {@link #installCleartextCounter} creates. */
     protected static final String CLEARTEXT_TABLE = "lab-clear";
+
+    /** The nftables ruleset that drops UDP packets between peers, but not those to or from managers. */
+    protected static final String BLOCK_DIRECT_PATHS = """
+            table inet lab-apart {
+              chain between {
+                type filter hook forward priority 0;
+                ip saddr 198.51.100.0/24 ip daddr 198.51.100.0/24 meta l4proto udp drop
+              }
+            }
+            """;
+
+    private static final String BLOCK_UDP = """
+            table inet lab-no-udp {
+                chain out { type filter hook postrouting priority filter; oifname "eth0" meta l4proto udp drop; }
+                chain in { type filter hook prerouting priority filter; iifname "eth0" meta l4proto udp drop; }
+            }
+            """;
 
     protected final FabricCluster cluster;
     protected final NamespaceNetwork network;
@@ -67,6 +84,25 @@ public abstract class NamespaceTestBase {
         NamespaceTestHost router = addHost("r" + name);
         nats.add(NatRouter.enable(router, mapping, 51_820));
         return network.addBehind(router, name, "10.1." + hostCount + ".2");
+    }
+
+    protected static NamespaceTestHost withoutUdp(NamespaceTestHost host) {
+        host.nft(BLOCK_UDP);
+        return host;
+    }
+
+    /** Allows TCP only to an HTTP proxy of the host's own. Requires tinyproxy. */
+    protected final NamespaceTestHost behindProxy(NamespaceTestHost host) {
+        NamespaceTestHost proxy = addHost("proxy-" + host);
+        proxy.sh(
+                "printf 'Port 3128\\nConnectPort 7443\\n' >/run/proxy.conf; tinyproxy -c /run/proxy.conf >/dev/null 2>&1");
+        host.nft("""
+                table inet lab-proxy-only {
+                    chain out { type filter hook postrouting priority filter; oifname "eth0" meta l4proto tcp ip daddr != %s drop; }
+                }
+                """.formatted(proxy.address()));
+        host.setWrapper(List.of("env", "HTTPS_PROXY=" + proxy.address() + ":3128"));
+        return host;
     }
 
     /** Returns the routers that {@link #addHostBehindNat} has added. */
@@ -113,6 +149,33 @@ public abstract class NamespaceTestBase {
     private static boolean knowsName(FabricNode node, String name) {
         String netmap = TestFileUtils.read(node.host().dataDirectory().resolve("netmap.jws"), 0);
         return netmap.contains(name) || node.host().readFile("/etc/hosts").contains(name);
+    }
+
+    /** Applies a policy with these YAML rules and waits until all agents enforce it. */
+    protected final void setPolicy(String... rules) {
+        Path file = TestFileUtils.write(network.directory().resolve("policy.yaml"), "rules: " + List.of(rules));
+        change("policy", "set", file.toString());
+    }
+
+    protected final void removePolicy() {
+        if (cluster.restClient().get("/v1/policy").hasNonNull("policy")) {
+            change("policy", "revert", "0");
+        }
+    }
+
+    /** Runs a CLI command that changes every netmap, and waits until all running agents have applied it. */
+    protected final void change(String... command) {
+        long before = cluster.restClient().get("/v1/status").path("revision").asLong();
+        cluster.runCliJson(command);
+        for (FabricNode node : cluster.runningNodes()) {
+            await(
+                    node + " to apply the change",
+                    () -> cluster.restClient()
+                                    .get("/v1/nodes/" + node)
+                                    .path("applied")
+                                    .asLong()
+                            > before);
+        }
     }
 
     /** Returns whether a request to the policy explain API says that the connection is allowed. */

@@ -1,5 +1,7 @@
 package io.wgfabric.simulation.cluster;
 
+import io.wgfabric.agent.LocalNodeStatus;
+import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.codec.Json;
@@ -13,6 +15,7 @@ import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.machine.TestHost;
 import io.wgfabric.simulation.netns.NamespaceTestHost;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -45,6 +48,7 @@ public final class FabricNode {
     private final FabricCluster.Builder config;
     private volatile String name;
     private int incarnation = 1;
+    private volatile boolean userspace;
     private volatile List<Address> addresses = List.of();
     private volatile Instant startTime = Instant.EPOCH;
     private volatile String timingsFile = "";
@@ -113,6 +117,18 @@ public final class FabricNode {
         startTime = Instant.now();
     }
 
+    /**
+     * Starts an application that embeds a userspace peer, without waiting for it. It gets {@code FABRIC_DATA}, {@code
+     * FABRIC_NAME} and {@code FABRIC_TOKEN}, and prints "Joined cluster" once it is ready. The methods that inspect
+     * WireGuard or send pings do not apply to such a node. Not supported for containers.
+     */
+    public void launchUserspace(JoinToken token, List<String> command) {
+        userspace = true;
+        machine.setApplication(command, Map.of("FABRIC_NAME", name, "FABRIC_TOKEN", token.text()));
+        relaunch();
+        startTime = Instant.now();
+    }
+
     private boolean isEmbedded() {
         return manager && config.appInstaller != null;
     }
@@ -125,7 +141,8 @@ public final class FabricNode {
     public void relaunch(String... options) {
         machine.start(
                 Map.of(),
-                ExternalCommandRunner.args(isEmbedded() ? List.of() : List.of(subcommand(), "run"), List.of(options)));
+                ExternalCommandRunner.args(
+                        isEmbedded() || userspace ? List.of() : List.of(subcommand(), "run"), List.of(options)));
     }
 
     /** Restarts the node after {@link #kill} and waits until it is ready. */
@@ -181,12 +198,27 @@ public final class FabricNode {
 
     /** Returns the overlay addresses currently assigned to the node's WireGuard interfaces, if any. */
     public List<Address> overlayAddresses() {
+        if (userspace) {
+            return netmapAddresses();
+        }
         return machine.interfaces().stream()
                 .filter(iface -> iface.name().matches("wgf[01]"))
                 .flatMap(iface -> iface.addresses().stream())
                 .distinct()
                 .sorted()
                 .toList();
+    }
+
+    private List<Address> netmapAddresses() {
+        try {
+            var store = new LocalNodeStore(local().dataDirectory());
+            return LocalNodeStatus.netmap(store, store.identity())
+                    .member(store.identity().node())
+                    .orElseThrow()
+                    .addresses();
+        } catch (IOException e) {
+            throw new TestClusterException("cannot read the netmap of " + this + ": " + e.getMessage(), e);
+        }
     }
 
     /** Returns the node's IPv4 overlay address. The first call waits until one is assigned. */

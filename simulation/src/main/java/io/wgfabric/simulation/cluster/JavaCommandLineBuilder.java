@@ -59,6 +59,11 @@ public final class JavaCommandLineBuilder {
 
     private JavaCommandLineBuilder() {}
 
+    /** Returns the class path of child JVMs. */
+    public static synchronized String classPath() {
+        return jarClassPath + ":" + DIRECTORIES;
+    }
+
     /** Returns a command that runs a main class with {@link #FAST_STARTUP}. List arguments are flattened. */
     public static List<String> forMainClass(Class<?> mainClass, Object... arguments) {
         return forMainClass(FAST_STARTUP, mainClass, arguments);
@@ -72,7 +77,7 @@ public final class JavaCommandLineBuilder {
             command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0"));
         }
         command.addAll(List.of("-Xlog:disable", "-Xlog:all=error,cds*=off:stderr"));
-        return args(command, options, "-cp", jarClassPath + ":" + DIRECTORIES, mainClass.getName(), args(arguments));
+        return args(command, options, "-cp", classPath(), mainClass.getName(), args(arguments));
     }
 
     /**
