@@ -1,0 +1,5 @@
+/** End-to-end tests of userspace peers. */
+@NullMarked
+package io.wgfabric.scale.userspace;
+
+import org.jspecify.annotations.NullMarked;
