@@ -212,7 +212,7 @@ final class DnsClientsTest extends NamespaceTestBase {
     void subnetHostsResolveOnlyNodesThatTheyMayReach() {
         for (String topology : List.of("mesh", "hub")) {
             cluster.runCliJson("mesh", "set", "--topology", topology);
-            setPolicy("db", "m1");
+            allowTargets("db", "m1");
             for (Client client : subnetClients()) {
                 awaitResolvesAll(client);
                 assertEquals(
@@ -220,7 +220,7 @@ final class DnsClientsTest extends NamespaceTestBase {
                         client.resolve(
                                 "m1.fabric.internal -x " + cluster.manager().v4()));
             }
-            setPolicy("m1", "db");
+            allowTargets("m1", "db");
             for (Client client : subnetClients()) {
                 client.awaitAnswer("m1.fabric.internal", cluster.manager().v4());
                 assertEquals(
@@ -240,7 +240,7 @@ final class DnsClientsTest extends NamespaceTestBase {
     }
 
     /** Lets both subnets reach one node, and their routers another. */
-    private void setPolicy(String forSubnets, String forRouters) {
+    private void allowTargets(String forSubnets, String forRouters) {
         var file =
                 TestFileUtils.write(network.directory().resolve("policy.yaml"), """
                 rules:

@@ -9,7 +9,6 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.netns.NamespaceTestHost;
 import java.util.List;
 import java.util.Map;
@@ -141,11 +140,6 @@ final class ExitNodeDnsTest extends NamespaceTestBase {
         setPolicy("{from: ['*'], to: [internet], ports: [tcp/443]}");
         awaitAnswer(plain, "private", EXIT_ANSWER);
         assertEquals(EXIT_ANSWER, dig(plain, "+tcp"));
-    }
-
-    private void setPolicy(String rules) {
-        var file = TestFileUtils.write(network.directory().resolve("policy.yaml"), "rules: [" + rules + "]");
-        cluster.runCliJson("policy", "set", file.toString());
     }
 
     @Order(4)

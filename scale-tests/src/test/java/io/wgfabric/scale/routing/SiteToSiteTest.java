@@ -55,7 +55,7 @@ final class SiteToSiteTest extends NamespaceTestBase {
 
     SiteToSiteTest() {
         super(1, "active router", "outage between the sites", "packets lost on recovery");
-        setPolicy();
+        setSitePolicy();
         advertiseAndApprove(shopRouter, SHOP_SUBNETS);
         for (FabricNode router : officeRouters) {
             router.runCli("peer", "advertise-routes", OFFICE_SUBNETS);
@@ -106,14 +106,13 @@ final class SiteToSiteTest extends NamespaceTestBase {
     }
 
     /** Lets the office reach port 80 of the shop, and the shop port 631 of the office. */
-    private void setPolicy(String... moreRules) {
+    private void setSitePolicy(String... moreRules) {
         List<String> rules = new ArrayList<>(List.of(
                 "{from: [192.168.7.0/24, 'fd00:7::/64'], to: [192.168.8.9, 'fd00:8::9'], ports: [tcp/80, icmp]}",
                 "{from: [192.168.8.0/24, 'fd00:8::/64'], to: [192.168.7.9, 'fd00:7::9'], ports: [tcp/631]}",
                 "{from: [192.168.7.0/24], to: [" + shopRouter.v4() + "], ports: [icmp]}"));
         rules.addAll(List.of(moreRules));
-        Path file = TestFileUtils.write(network.directory().resolve("policy.yaml"), "rules: " + rules);
-        cluster.runCliJson("policy", "set", file.toString());
+        setPolicy(rules.toArray(String[]::new));
     }
 
     /** Returns the source address that the server sees, or an empty string if the connection fails. */
@@ -213,7 +212,7 @@ final class SiteToSiteTest extends NamespaceTestBase {
     @Order(3)
     @Test
     void sourceNatIsSwitchedPerRoute() {
-        setPolicy(CLIENTS_TO_SITES);
+        setSitePolicy(CLIENTS_TO_SITES);
         awaitSource(client.host(), SHOP, 80, "192.168.8.1");
 
         shopRouter.runCli("peer", "advertise-routes", SHOP_SUBNETS, "--no-snat", "192.168.8.0/24");
@@ -247,7 +246,7 @@ final class SiteToSiteTest extends NamespaceTestBase {
         startStream(client.host());
         installCleartextCounter(network.backbone(), client);
 
-        setPolicy();
+        setSitePolicy();
 
         List.of(client, cluster.manager()).forEach(node -> awaitSource(node.host(), SHOP, 80, node.address()));
         assertFalse(client.host().sh("ip route show table all").contains("192.168."));
@@ -264,7 +263,7 @@ final class SiteToSiteTest extends NamespaceTestBase {
         assertSitesFollowPolicy(OFFICE, SHOP);
         awaitSource(client.host(), SHOP, 80, client.address());
 
-        setPolicy(CLIENTS_TO_SITES);
+        setSitePolicy(CLIENTS_TO_SITES);
         awaitSource(client.host(), SHOP, 80, client.v4());
         cluster.runCliJson("mesh", "set", "--topology", "mesh");
     }
@@ -272,7 +271,7 @@ final class SiteToSiteTest extends NamespaceTestBase {
     @Order(7)
     @Test
     void deviceReachesTheLanOfItsGatewayAndRoutesThatTheGatewayDeclines() {
-        setPolicy("{from: ['role:device'], to: [192.168.0.0/16]}");
+        setSitePolicy("{from: ['role:device'], to: [192.168.0.0/16]}");
         shopRouter.runCli("peer", "advertise-routes", SHOP_SUBNETS + ",hub");
         cluster.runCliJson("node", "hub", shopRouter.name());
         cluster.runCliJson(
