@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -178,6 +179,16 @@ public final class Agent implements AutoCloseable {
     /** Returns why this node cannot pass traffic. Empty if it can, even without managers. */
     public Optional<String> trafficProblem() {
         return Optional.ofNullable(loop.trafficProblem());
+    }
+
+    /** Returns whether a manager currently streams netmap updates to this node. */
+    public boolean isConnectedToManager() {
+        return receiver.currentStream() != 0;
+    }
+
+    /** Applies the settings in the data directory now. The result completes after that attempt, unless the agent stops. */
+    public CompletableFuture<@Nullable Void> reloadSettings() {
+        return loop.nextFullPass();
     }
 
     /** Blocks until the node is removed from the cluster. Returns the reason, or empty if the agent is closed first. */

@@ -41,6 +41,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +100,7 @@ final class ReconcileLoop {
     private @Nullable ObservedWireGuardState cachedLinks;
 
     private volatile @Nullable InterfaceSnapshot snapshot;
+    private volatile CompletableFuture<@Nullable Void> nextPass = new CompletableFuture<>();
 
     ReconcileLoop(
             LocalNodeStore store,
@@ -151,6 +153,14 @@ final class ReconcileLoop {
         scheduler.wake();
     }
 
+    /** Like {@link #requestFullPass}, but the result completes once the pass has run. */
+    CompletableFuture<@Nullable Void> nextFullPass() {
+        scope.requestFullPass();
+        CompletableFuture<@Nullable Void> pass = nextPass.copy();
+        scheduler.wake();
+        return pass;
+    }
+
     private void onLinkChange() {
         scope.requestFullPass();
         scheduler.wakeSoon();
@@ -172,7 +182,10 @@ final class ReconcileLoop {
     /** Runs one reconcile pass and waits until the next one is due. */
     void reconcileAndWait() throws InterruptedException {
         scheduler.startPass();
+        CompletableFuture<@Nullable Void> pass = nextPass;
+        nextPass = new CompletableFuture<>();
         Duration delay = reconcile();
+        pass.complete(null);
         healthFile.ifPresent(file -> file.write(trafficProblem()));
         Member self = receiver.self();
         boolean isGateway = self != null && self.isGateway();

@@ -182,7 +182,7 @@ abstract class AgentCommand implements Callable<Integer> {
             try (var daemon = new UserspaceDaemon(store, userspaceOptions, ports)) {
                 JoinResponse response = daemon.node()
                         .join(token, nodeName, advertise, managerOption.addressStrings(), nodeOptions::progress);
-                daemon.saveListeners();
+                daemon.saveSettings();
                 String message = joinMessage(response, "in userspace").stripTrailing();
                 if (setupOnly.isEnabled()) {
                     nodeOptions.println(message);
@@ -260,7 +260,7 @@ abstract class AgentCommand implements Callable<Integer> {
             IdentityStore.Identity identity = store.identity();
             if (identity.runsInUserspace()) {
                 try (var daemon = new UserspaceDaemon(store, userspaceOptions, null)) {
-                    daemon.saveListeners();
+                    daemon.saveSettings();
                     return runUserspace(
                             store,
                             daemon,

@@ -76,7 +76,7 @@ final class LocalCliSocketServer implements AutoCloseable {
                         new LocalCliSocketServer(NodeDataFileName.COMMAND_SOCKET.in(directory), listener, acceptor);
                 startDaemon("fabric-commands", server::acceptLoop);
                 return server::close;
-            } catch (IOException e) {
+            } catch (IOException | UnsupportedOperationException e) {
                 listener.close();
                 throw e;
             }

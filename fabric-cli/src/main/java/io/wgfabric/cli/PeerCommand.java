@@ -100,6 +100,12 @@ final class PeerCommand {
         return store.hasJoined() && store.identity().runsInUserspace();
     }
 
+    private static void reloadUserspaceNode(LocalNodeStore store) throws IOException {
+        if (runsInUserspace(store)) {
+            new NodeStatusClient(store).reloadSettings();
+        }
+    }
+
     /** Options and output streams shared by the commands that act on the local node's data directory. */
     static final class LocalNodeOptions {
         @Spec(Spec.Target.MIXEE)
@@ -440,6 +446,7 @@ final class PeerCommand {
             LocalNodeStore store = nodeOptions.agentStore();
             NodeName name = store.identity().name();
             store.hostSettings().saveDeclinedRoutes(declined);
+            reloadUserspaceNode(store);
             nodeOptions.println(
                     declined.isEmpty()
                             ? name + " declines no routes."
@@ -468,13 +475,16 @@ final class PeerCommand {
             LocalNodeStore store = nodeOptions.store();
             if (node.equals("off")) {
                 ExitNodeSelector.clear(store);
+                reloadUserspaceNode(store);
                 nodeOptions.println(
                         runsInUserspace(store)
                                 ? "Exit node disabled; this peer no longer reaches the internet."
                                 : "Exit node disabled; this host uses its own default route.");
             } else if (runsInUserspace(store)) {
-                nodeOptions.println("This peer's proxies and forwards now reach the internet through "
-                        + ExitNodeSelector.select(store, node).name() + ". The host's other traffic is unaffected.");
+                var exitNode = ExitNodeSelector.select(store, node);
+                reloadUserspaceNode(store);
+                nodeOptions.println("This peer's proxies and forwards now reach the internet through " + exitNode.name()
+                        + ". The host's other traffic is unaffected.");
             } else {
                 nodeOptions.println("Internet traffic now goes through "
                         + ExitNodeSelector.select(store, node).name()

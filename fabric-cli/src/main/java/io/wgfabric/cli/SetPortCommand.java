@@ -16,6 +16,7 @@ import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ApiRequests.UpdateEndpointsRequest;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.peer.node.UserspaceSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -73,6 +74,9 @@ final class SetPortCommand implements Callable<Integer> {
             awaitListening(store);
             // This pings the peers in use. Those with a static path learn the new port only from a packet.
             var unused = PeerCommand.readStatus(store, true, false);
+        }
+        if (identity.runsInUserspace()) {
+            UserspaceSettings.load(store).withFixedPorts().save(store);
         }
         nodeOptions.println("Node " + self.name() + " uses UDP ports " + ports + (stopped ? " from its next start" : "")
                 + ". Allow them in your firewall.");

@@ -12,6 +12,7 @@ import io.wgfabric.cli.doctor.DiagnosticResult;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.doctor.DoctorCommand;
 import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
@@ -80,6 +81,23 @@ class DoctorCommandTest extends ClusterTestBase {
         }
     }
 
+    /** A peer that has joined without an interface is a userspace peer, which cannot advertise routes. */
+    private void assignInterface(String host) throws Exception {
+        var store = new LocalNodeStore(root.resolve(host));
+        IdentityStore.Identity old = store.identity();
+        store.identityStore()
+                .saveIdentity(new IdentityStore.Identity(
+                        old.cluster(),
+                        old.node(),
+                        old.name(),
+                        old.role(),
+                        old.managers(),
+                        "wgq8",
+                        old.mainPort(),
+                        old.sparePort(),
+                        old.advertise()));
+    }
+
     private String runOn(String host, int exitCode, String... arguments) {
         CapturedCliResult result = CapturedCliResult.executeIn(root.resolve(host), arguments);
         assertExitCode(exitCode, result);
@@ -135,6 +153,7 @@ class DoctorCommandTest extends ClusterTestBase {
     @Test
     void warnsUntilAdvertisedRoutesAreApproved() throws Exception {
         startWithPeers("gw");
+        assignInterface("gw");
         runOn("gw", 0, "peer", "advertise-routes", "192.168.7.0/24,192.168.8.0/24,hub");
         assertEquals(
                 "SUBNET APPROVED\nhub no\n192.168.7.0/24 yes\n192.168.8.0/24 no\n",

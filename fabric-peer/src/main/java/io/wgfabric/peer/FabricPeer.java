@@ -9,9 +9,9 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.peer.netstack.Deadline;
 import io.wgfabric.peer.node.UserspaceNode;
+import io.wgfabric.peer.node.UserspaceSettings;
 import io.wgfabric.peer.proxy.OverlayProxySelector;
 import io.wgfabric.peer.proxy.OverlaySocketProvider;
 import io.wgfabric.peer.proxy.ProxyServer;
@@ -36,6 +36,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import javax.net.ServerSocketFactory;
 import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -245,7 +246,7 @@ public final class FabricPeer implements Closeable {
 
     /**
      * Closes all sockets, waits up to 2 s for their data to be delivered, and stops the helper. The node stays a member,
-     * unless this object has joined with an ephemeral token. Idempotent.
+     * unless it has joined with an ephemeral token. Idempotent.
      */
     @Override
     public void close() throws IOException {
@@ -258,6 +259,7 @@ public final class FabricPeer implements Closeable {
     /** The settings of a peer. Not thread-safe. */
     public static final class Builder {
         private static final long POLL_MILLIS = 100;
+        private static final Duration MEMBERSHIP_TIMEOUT = Duration.ofSeconds(5);
 
         private final Path dataDirectory;
         private @Nullable String token;
@@ -313,13 +315,27 @@ public final class FabricPeer implements Closeable {
 
         /**
          * Joins the cluster if necessary, and returns once the tunnel is up. A node that has joined before starts even if no
-         * manager is reachable.
+         * manager is reachable. An ephemeral one first waits up to 5 s for a manager, and joins again if it has been removed.
          *
          * @throws IOException if the helper cannot run, the data directory is in use, the join fails or the timeout passes.
          *     Repeating the call does not use the token twice.
          */
         public FabricPeer start() throws IOException {
             var store = new LocalNodeStore(dataDirectory);
+            boolean mayHaveExpired =
+                    store.hasJoined() && UserspaceSettings.load(store).ephemeral();
+            try {
+                return start(store, mayHaveExpired ? MEMBERSHIP_TIMEOUT : Duration.ZERO);
+            } catch (IOException e) {
+                // The agent erases the identity of a removed node.
+                if (mayHaveExpired && !store.hasJoined()) {
+                    return start(store, Duration.ZERO);
+                }
+                throw e;
+            }
+        }
+
+        private FabricPeer start(LocalNodeStore store, Duration managerTimeout) throws IOException {
             String joinToken = Objects.requireNonNullElse(token, "").strip();
             if (!store.hasJoined() && joinToken.isEmpty()) {
                 throw new IOException("no node has joined in " + dataDirectory
@@ -327,11 +343,13 @@ public final class FabricPeer implements Closeable {
             }
             UserspaceNode node = UserspaceNode.open(store, helper, ports);
             try {
-                boolean ephemeral =
-                        !store.hasJoined() && join(node, joinToken).node().ephemeral();
+                if (!store.hasJoined()) {
+                    join(node, joinToken);
+                }
                 node.start(managers);
+                var unused = await(node, node.agent()::isConnectedToManager, managerTimeout);
                 awaitTunnel(node);
-                if (ephemeral) {
+                if (UserspaceSettings.load(store).ephemeral()) {
                     node.leaveOnClose();
                 }
             } catch (IOException | RuntimeException e) {
@@ -343,9 +361,9 @@ public final class FabricPeer implements Closeable {
             return peer;
         }
 
-        private JoinResponse join(UserspaceNode node, String joinToken) throws IOException {
+        private void join(UserspaceNode node, String joinToken) throws IOException {
             try {
-                return node.join(
+                node.join(
                         joinToken,
                         name == null ? new NodeName(DefaultNodeName.toNodeName("peer")) : name,
                         null,
@@ -357,20 +375,29 @@ public final class FabricPeer implements Closeable {
         }
 
         private void awaitTunnel(UserspaceNode node) throws IOException {
-            Deadline deadline = Deadline.after(startTimeout);
             Agent agent = node.agent();
+            if (!await(node, () -> agent.trafficProblem().isEmpty(), startTimeout)) {
+                throw new IOException("the tunnel did not come up: "
+                        + agent.netmap()
+                                .flatMap(netmap -> agent.trafficProblem())
+                                .orElse("if the node is pending approval, run 'fabric node approve "
+                                        + agent.identity().name() + "'"));
+            }
+        }
+
+        /** Returns false after the timeout, and throws if the node is removed first. */
+        private static boolean await(UserspaceNode node, BooleanSupplier condition, Duration timeout)
+                throws IOException {
+            Deadline deadline = Deadline.after(timeout);
             try {
-                for (var problem = agent.trafficProblem(); problem.isPresent(); problem = agent.trafficProblem()) {
+                while (!condition.getAsBoolean()) {
                     node.netstack().requireOpen();
                     if (deadline.hasPassed()) {
-                        throw new IOException("the tunnel did not come up: "
-                                + (agent.netmap().isPresent()
-                                        ? problem.get()
-                                        : "if the node is pending approval, run 'fabric node approve "
-                                                + agent.identity().name() + "'"));
+                        return false;
                     }
                     Thread.sleep(POLL_MILLIS);
                 }
+                return true;
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new InterruptedIOException("interrupted while waiting for the tunnel");

@@ -2,12 +2,14 @@ package io.wgfabric.test;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.peer.FabricPeer;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -77,8 +79,28 @@ final class PeerLifecycleTest extends ClusterTestBase {
 
         assertEquals(50_000, connection.server().getInputStream().readAllBytes().length);
         assertEquals(Optional.empty(), node("web"));
+        assertFalse(Files.exists(data));
         assertThrows(SocketException.class, () -> web.connect("db", 80));
         assertStartFails("no node has joined", FabricPeer.builder(data));
+    }
+
+    @Test
+    void ephemeralPeerJoinsAgainIfItWasRemovedAfterACrash() throws IOException {
+        var token = CreateTokenRequest.builder().ephemeral(Duration.ofHours(1));
+        FabricPeer first = fabric.addPeer(web(token));
+        Path afterCrash = Files.createDirectory(data.resolveSibling("after-crash"));
+        for (NodeDataFileName file : NodeDataFileName.values()) {
+            if (Files.isRegularFile(file.in(data))) {
+                Files.copy(file.in(data), file.in(afterCrash));
+            }
+        }
+        first.close();
+
+        FabricPeer second =
+                fabric.addPeer(FabricPeer.builder(afterCrash).name("web").token(fabric.token(token.build())));
+
+        assertNotEquals(first.id(), second.id());
+        Connection.assertConnects(second, db);
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -121,7 +122,7 @@ public final class WireGuardBackendFactory {
                         ? UserspaceWireGuardBackend.version(runner, implementation)
                                 .strip()
                         : "",
-                Files.exists(TUN_DEVICE),
+                canOpenTunDevice(),
                 hasIpv6(interfaceName),
                 hasSecondaryAddress(interfaceName));
     }
@@ -281,9 +282,21 @@ public final class WireGuardBackendFactory {
                     + " package, or select another implementation with "
                     + UserspaceWireGuardBackend.IMPLEMENTATION_VARIABLE);
         }
-        if (!Files.exists(TUN_DEVICE)) {
-            throw new NetworkConfigException("the kernel does not support WireGuard and " + TUN_DEVICE
-                    + " is missing: load the tun module (in a container: --device /dev/net/tun)");
+        if (!canOpenTunDevice()) {
+            throw new NetworkConfigException(
+                    "the kernel does not support WireGuard and " + TUN_DEVICE
+                            + " cannot be opened: load the tun module and allow access to it (in a container: --device /dev/net/tun)");
+        }
+    }
+
+    /** The file can exist although its permissions or a device cgroup deny access. */
+    private static boolean canOpenTunDevice() {
+        try {
+            Files.newByteChannel(TUN_DEVICE, StandardOpenOption.READ, StandardOpenOption.WRITE)
+                    .close();
+            return true;
+        } catch (IOException e) {
+            return false;
         }
     }
 }

@@ -58,7 +58,7 @@ final class PeerMigrationPlanner {
             pendingPeers.add(peer.nodeId());
         }
         boolean ready = configurable && !needsRekey(target) && hasLiveSession(peer.key(target), target);
-        if (current == target || ready || isRekeyForced(current) || !hasWorkingSession(peer, prefix, current)) {
+        if (current == target || ready || isRekeyForced(current) || !hasWorkingSession(peer, current)) {
             if (target == SPARE) {
                 sparePrefixes.add(prefix);
             }
@@ -97,11 +97,11 @@ final class PeerMigrationPlanner {
     }
 
     /** Returns whether the peer has a live session on the given WireGuard interface. */
-    private boolean hasWorkingSession(DesiredPeer peer, Prefix prefix, int slot) {
+    private boolean hasWorkingSession(DesiredPeer peer, int slot) {
         // The desired state no longer lists the peers of a spare interface that is being retired.
         boolean retiring = slot == SPARE && desired.spare() == null;
         return retiring
-                ? hasLiveSession(spareOwners.get(prefix), slot)
+                ? peer.allowedIps().stream().anyMatch(prefix -> hasLiveSession(spareOwners.get(prefix), slot))
                 : isConfigurable(peer, slot) && hasLiveSession(peer.key(slot), slot);
     }
 

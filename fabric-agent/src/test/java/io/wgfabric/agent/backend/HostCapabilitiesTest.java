@@ -35,7 +35,8 @@ class HostCapabilitiesTest {
 
         assertTrue(capabilities.hasUserspace());
         assertEquals(program.toString(), capabilities.implementation());
-        assertEquals(Files.exists(Path.of("/dev/net/tun")), capabilities.hasTun());
+        Process open = new ProcessBuilder("sh", "-c", "[ -c /dev/net/tun ] && true <>/dev/net/tun").start();
+        assertEquals(open.waitFor() == 0, capabilities.hasTun());
     }
 
     @Test

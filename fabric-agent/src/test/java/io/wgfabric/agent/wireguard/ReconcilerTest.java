@@ -13,6 +13,7 @@ import io.wgfabric.api.net.PublicKey;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -241,6 +242,19 @@ class ReconcilerTest {
         apply(withoutSpare);
         assertFalse(backend.read().spare().exists());
         assertTrue(apply(withoutSpare).isConverged());
+    }
+
+    @Test
+    void defaultRouteStaysOnDrainingSpareUntilMainHasSession() {
+        Set<Prefix> routes = Set.of(PEER_V4, Prefix.parse("0.0.0.0/0"));
+        IntFunction<DesiredPeer> exitNode =
+                slot -> new DesiredPeer("b", routes, PEER_MAIN, PEER_SPARE, slot, true, ENDPOINT_A, ENDPOINT_B, 25);
+        apply(network(MAIN, SPARE, exitNode.apply(1)));
+        backend.handshake(1, PEER_SPARE, RECENTLY);
+
+        apply(network(MAIN, null, exitNode.apply(0)));
+
+        assertEquals(routes, backend.read().spare().routes().keySet());
     }
 
     @Test

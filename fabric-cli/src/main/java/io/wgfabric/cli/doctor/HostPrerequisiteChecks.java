@@ -49,9 +49,12 @@ final class HostPrerequisiteChecks {
         }
         if (privileges.uid() == 0) {
             String message = "root lacks CAP_NET_ADMIN and cannot create network interfaces";
-            return failed("root", message, "start the container with --cap-add NET_ADMIN");
+            return failed("root", message, "start the container with --cap-add NET_ADMIN, or join with --userspace");
         }
-        return failed("root", "running as " + user + ", not root", "run 'fabric' as root, e.g. with sudo");
+        return failed(
+                "root",
+                "running as " + user + ", not root",
+                "run 'fabric' as root, e.g. with sudo, or join with --userspace");
     }
 
     static List<DiagnosticResult> checkPrograms(WireGuardBackendFactory.HostCapabilities capabilities) {
@@ -81,10 +84,10 @@ final class HostPrerequisiteChecks {
                 ? checkUserspace(capabilities)
                 : failed("wireguard", missing, "run 'modprobe wireguard', or install the package wireguard-go");
         DiagnosticResult device = capabilities.hasTun()
-                ? ok("tun", "/dev/net/tun exists")
+                ? ok("tun", "/dev/net/tun is accessible")
                 : failed(
                         "tun",
-                        "/dev/net/tun is missing",
+                        "/dev/net/tun cannot be opened",
                         "run 'modprobe tun', or start the container with '--device /dev/net/tun'");
         return List.of(program, device);
     }

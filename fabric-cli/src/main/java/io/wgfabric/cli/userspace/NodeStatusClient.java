@@ -3,6 +3,7 @@ package io.wgfabric.cli.userspace;
 import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.cli.userspace.NodeStatusServer.Operation;
 import io.wgfabric.core.storage.DirectoryLock;
 import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.peer.node.UserspaceNode;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Queries a userspace node through its {@link NodeStatusServer}. Thread-safe. */
 public final class NodeStatusClient {
@@ -30,15 +32,13 @@ public final class NodeStatusClient {
     public LocalNodeStatus status(boolean agentRunning, boolean probe) throws IOException {
         return agentRunning
                 ? Objects.requireNonNull(
-                        query(new NodeStatusServer.Query(true, probe, null)).status())
+                        query(probe ? Operation.PROBE : Operation.STATUS, null).status())
                 : LocalNodeStatus.read(store, UserspaceNode.STOPPED_TUNNEL, false, false);
     }
 
     /** Returns WireGuard's UDP port, or 0 if the tunnel is down. */
     public int listenPort() throws IOException {
-        return isStopped()
-                ? 0
-                : query(new NodeStatusServer.Query(false, false, null)).listenPort();
+        return isStopped() ? 0 : query(Operation.LISTEN_PORT, null).listenPort();
     }
 
     /** Returns whether the node answers queries and its tunnel is up. */
@@ -52,15 +52,22 @@ public final class NodeStatusClient {
 
     public boolean ping(Address address) {
         try {
-            return query(new NodeStatusServer.Query(false, false, address)).pingAnswered();
+            return query(Operation.PING, address).pingAnswered();
         } catch (IOException e) {
             return false;
         }
     }
 
-    private NodeStatusServer.Response query(NodeStatusServer.Query query) throws IOException {
+    /** Waits until the node has applied changed settings. A node that takes no queries reads them by itself later. */
+    public void reloadSettings() throws IOException {
+        if (canPing()) {
+            var unused = query(Operation.RELOAD, null);
+        }
+    }
+
+    private NodeStatusServer.Response query(Operation operation, @Nullable Address ping) throws IOException {
         try (SocketChannel channel = connect()) {
-            NodeStatusServer.send(channel, query);
+            NodeStatusServer.send(channel, new NodeStatusServer.Query(operation, ping));
             var response = NodeStatusServer.receive(channel, NodeStatusServer.Response.class);
             if (response.error() != null) {
                 throw new IOException(response.error());

@@ -41,8 +41,16 @@ final class NodeStatusServer implements Closeable {
     /** Longer than a probe of all peers. */
     private static final long TIMEOUT_SECONDS = 90;
 
-    /** @param ping the address to ping, if any */
-    record Query(boolean status, boolean probe, @Nullable Address ping) {}
+    enum Operation {
+        LISTEN_PORT,
+        STATUS,
+        PROBE,
+        PING,
+        RELOAD
+    }
+
+    /** @param ping the target of {@link Operation#PING} */
+    record Query(Operation operation, @Nullable Address ping) {}
 
     record Response(
             int listenPort,
@@ -115,10 +123,19 @@ final class NodeStatusServer implements Closeable {
 
     private Response answer(Query query) {
         try {
+            if (query.operation() == Operation.RELOAD) {
+                node.agent()
+                        .reloadSettings()
+                        .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                        .join();
+            }
+            boolean probe = query.operation() == Operation.PROBE;
             TunnelView tunnel = node.tunnel();
             return new Response(
                     tunnel.interfaces().get().main().listenPort(),
-                    query.status() ? LocalNodeStatus.read(store, tunnel, true, query.probe()) : null,
+                    (probe || query.operation() == Operation.STATUS)
+                            ? LocalNodeStatus.read(store, tunnel, true, probe)
+                            : null,
                     query.ping() != null && tunnel.ping().test(query.ping()),
                     null);
         } catch (IOException | RuntimeException e) {

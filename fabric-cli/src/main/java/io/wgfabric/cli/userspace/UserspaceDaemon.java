@@ -5,6 +5,7 @@ import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.system.WireGuardPorts;
 import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.peer.node.UserspaceNode;
+import io.wgfabric.peer.node.UserspaceSettings;
 import io.wgfabric.peer.proxy.OverlaySocketProvider;
 import io.wgfabric.peer.proxy.ProxyServer;
 import java.io.Closeable;
@@ -22,6 +23,7 @@ public final class UserspaceDaemon implements Closeable {
     private final LocalNodeStore store;
     private final ListenerSettings settings;
     private final List<ListenerSpec> listeners;
+    private final @Nullable WireGuardPorts fixedPorts;
     private final UserspaceNode node;
     private final ProxyServer proxies = new ProxyServer();
     private volatile @Nullable NodeStatusServer statusServer;
@@ -39,7 +41,8 @@ public final class UserspaceDaemon implements Closeable {
                 .readIfExists(NodeDataFileName.LISTENERS, ListenerSettings.class)
                 .orElse(ListenerSettings.NONE));
         listeners = settings.parse();
-        node = UserspaceNode.open(store, null, ports);
+        fixedPorts = ports == null ? storedFixedPorts(store) : ports;
+        node = UserspaceNode.open(store, null, fixedPorts);
         try {
             for (ListenerSpec listener : listeners) {
                 if (listener.bind(proxies, new OverlaySocketProvider(node))) {
@@ -56,13 +59,23 @@ public final class UserspaceDaemon implements Closeable {
         }
     }
 
+    private static @Nullable WireGuardPorts storedFixedPorts(LocalNodeStore store) throws IOException {
+        return store.hasJoined() && UserspaceSettings.load(store).fixedPorts()
+                ? new WireGuardPorts(
+                        store.identity().mainPort(), store.identity().sparePort())
+                : null;
+    }
+
     public UserspaceNode node() {
         return node;
     }
 
-    /** Stores the listeners of a joined node for its next start. */
-    public void saveListeners() throws IOException {
+    /** Stores the listeners and the choice of ports of a joined node for its next start. */
+    public void saveSettings() throws IOException {
         store.identityStore().directory().write(NodeDataFileName.LISTENERS, settings);
+        if (fixedPorts != null) {
+            UserspaceSettings.load(store).withFixedPorts().save(store);
+        }
     }
 
     /** Starts the agent and the listeners, and prints a line for each listener. */

@@ -47,7 +47,7 @@ class HostPrerequisiteChecksTest {
         ProcessPrivileges user = ProcessPrivileges.parse("Uid:\t1000\t1000\t1000\t1000\nCapEff:\t0000000000000000\n");
 
         assertEquals(
-                "running as user 1000, not root: run 'fabric' as root, e.g. with sudo",
+                "running as user 1000, not root: run 'fabric' as root, e.g. with sudo, or join with --userspace",
                 assertFailed(HostPrerequisiteChecks.checkPrivileges(user, true)));
         assertSeverity(Severity.OK, HostPrerequisiteChecks.checkPrivileges(user, false));
         assertSeverity(Severity.OK, HostPrerequisiteChecks.checkPrivileges(ProcessPrivileges.parse(ROOT_STATUS), true));
@@ -79,8 +79,8 @@ class HostPrerequisiteChecksTest {
         assertTrue(assertFailed(findByCheck(findings, "ip")).endsWith("install the package iproute2"));
         assertTrue(assertFailed(findByCheck(findings, "wireguard"))
                 .contains("run 'modprobe wireguard', or install the package wireguard-go"));
-        assertTrue(
-                assertFailed(findByCheck(findings, "tun")).startsWith("/dev/net/tun is missing: run 'modprobe tun'"));
+        assertTrue(assertFailed(findByCheck(findings, "tun"))
+                .startsWith("/dev/net/tun cannot be opened: run 'modprobe tun'"));
         assertSeverity(Severity.WARNING, findByCheck(findings, "wg"));
     }
 

@@ -123,9 +123,11 @@ public final class AtomicFiles {
         try {
             Files.deleteIfExists(tempFile);
             Files.writeString(tempFile, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-            // Override the umask. Do not follow links, in case the file was replaced with a symlink.
-            Files.getFileAttributeView(tempFile, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
-                    .setPermissions(PUBLIC_FILE);
+            if (isPosix(file)) {
+                // Override the umask. Do not follow links, in case the file was replaced with a symlink.
+                Files.getFileAttributeView(tempFile, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+                        .setPermissions(PUBLIC_FILE);
+            }
             Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
             Files.deleteIfExists(tempFile);

@@ -27,6 +27,7 @@ public enum NodeDataFileName {
     ROUTES_WITHOUT_SNAT("no-snat.json"),
     DECLINED_ROUTES("declined.json"),
     DNS("names.json"),
+    USERSPACE("userspace.json"),
     LISTENERS("listeners.json"),
     QUARANTINE("outside.json"),
     FILTER_ERROR("filter-error.json"),

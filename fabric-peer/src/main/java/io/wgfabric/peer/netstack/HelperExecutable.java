@@ -47,7 +47,7 @@ final class HelperExecutable {
         }
         if (!file.toFile().setExecutable(true) || !Files.isExecutable(file)) {
             throw new IOException("cannot execute the network helper in " + directory.getParent()
-                    + "; use a data directory that is not mounted noexec," + " or set " + VARIABLE
+                    + "; mount it without noexec, or set " + VARIABLE
                     + " to an installed copy");
         }
         return file;

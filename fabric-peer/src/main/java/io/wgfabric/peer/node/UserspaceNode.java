@@ -31,6 +31,7 @@ import java.lang.System.Logger.Level;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -75,6 +76,7 @@ public final class UserspaceNode implements Closeable {
     private final CallerResolver callers;
     private volatile @Nullable Agent agent;
     private boolean leavesOnClose;
+    private boolean closed;
 
     private UserspaceNode(
             LocalNodeStore store,
@@ -149,7 +151,9 @@ public final class UserspaceNode implements Closeable {
             throws IOException {
         var options = new JoinClient.JoinOptions(
                 token, NodeRole.PEER, name, null, ports.main(), ports.spare(), advertise, null, managers);
-        return JoinClient.join(store, options, List.of(), onWait);
+        JoinResponse response = JoinClient.join(store, options, List.of(), onWait);
+        new UserspaceSettings(response.node().ephemeral(), false).save(store);
+        return response;
     }
 
     /** Makes {@link #close} deregister the node and erase its files. */
@@ -218,6 +222,10 @@ public final class UserspaceNode implements Closeable {
     /** Closes all sockets, and stops the agent and the helper. Idempotent. */
     @Override
     public synchronized void close() throws IOException {
+        if (closed) {
+            return;
+        }
+        closed = true;
         try (lock;
                 reservations) {
             // Relayed connections need the agent to deliver their last data.
@@ -228,10 +236,13 @@ public final class UserspaceNode implements Closeable {
             if (leavesOnClose && store.hasJoined()) {
                 ClusterLeaveClient.leave(store);
             }
+            if (agent != null && !store.hasJoined()) {
+                // Only the lock has kept the directory of the former member from being deleted.
+                Files.deleteIfExists(store.directory().resolve(DirectoryLock.FILE_NAME));
+                store.erase();
+            }
         } catch (ControlPlaneException e) {
             LOGGER.log(Level.WARNING, "Failed to deregister this ephemeral node: {0}", e.getMessage());
-        } finally {
-            leavesOnClose = false;
         }
     }
 }

@@ -173,15 +173,15 @@ final class UserspaceCliTest extends NamespaceTestBase {
         Address printer = addHostBehind(manager, "10.20.0.5");
         Address website = addHostBehind(manager, "203.0.113.5");
         advertiseAndApprove(manager, "10.20.0.0/24,0.0.0.0/0");
-        awaitProxyError(printer, "refused");
+        await("the subnet route", () -> viaProxy(printer).contains("refused"));
         expect(0, "peer decline-routes all", "declines");
-        awaitProxyError(printer, "No route");
-        awaitProxyError(website, "No route");
+        assertContains(viaProxy(printer), "No route");
+        assertContains(viaProxy(website), "No route");
         expect(0, "peer exit-node m1", "other traffic is unaffected");
-        awaitProxyError(website, "refused");
+        assertContains(viaProxy(website), "refused");
         expect(0, "peer status", "Exit node m1 routes 0.0.0.0/0");
         expect(0, "peer exit-node off", "disabled");
-        awaitProxyError(website, "No route");
+        assertContains(viaProxy(website), "No route");
     }
 
     @Test
@@ -209,6 +209,21 @@ final class UserspaceCliTest extends NamespaceTestBase {
 
     @Test
     @Order(12)
+    void doesNotAbandonChosenPort() {
+        Process other = laptop.spawn(
+                Map.of(), cluster.logDirectory().resolve("servers.log"), List.of("socat", "-u", "UDP-RECV:20000", "-"));
+        try {
+            await(
+                    "the port to be taken",
+                    () -> !laptop.sh("ss -Hlun sport 20000").isBlank());
+            expect(1, "peer run", "cannot bind UDP port 20000");
+        } finally {
+            other.destroyForcibly().onExit().join();
+        }
+    }
+
+    @Test
+    @Order(13)
     void restartRemembersAndReplacesListeners() {
         start(Map.of(), "peer run --http-proxy none --forward 9002=m1:8080");
         stop();
@@ -219,7 +234,7 @@ final class UserspaceCliTest extends NamespaceTestBase {
     }
 
     @Test
-    @Order(13)
+    @Order(14)
     void leaveStopsAgentAndErasesKeys() {
         expect(0, "peer leave --yes", "has left");
         assertEquals(0, laptop.awaitExit());
@@ -227,7 +242,7 @@ final class UserspaceCliTest extends NamespaceTestBase {
     }
 
     @Test
-    @Order(14)
+    @Order(15)
     void ephemeralNodeLeavesOnStop() {
         String ephemeral = cluster.createToken(NodeRole.PEER, 1, "--ephemeral").text();
         start(Map.of("FABRIC_TOKEN", ephemeral, "FABRIC_USERSPACE", "yes"), "peer join --name laptop --socks5 1080");
@@ -238,7 +253,7 @@ final class UserspaceCliTest extends NamespaceTestBase {
 
     private void assertHasLeft() {
         assertFalse(cluster.runCliJson("node", "list").toString().contains("laptop"));
-        assertEquals("", laptop.sh("[ ! -e $1 ] || ls -I lock $1", data).strip());
+        assertEquals("", laptop.sh("[ ! -e $1 ] || ls $1", data).strip());
     }
 
     private void spawn(NamespaceTestHost host, List<String> command) {
@@ -266,11 +281,8 @@ final class UserspaceCliTest extends NamespaceTestBase {
     }
 
     /** The target has no server, so a refusal shows that it was reached. */
-    private void awaitProxyError(Address target, String error) {
-        await(
-                error + " for " + target,
-                () -> curl(laptop, "--no-fail -x 127.0.0.1:3128 http://" + target)
-                        .contains(error));
+    private String viaProxy(Address target) {
+        return curl(laptop, "--no-fail -x 127.0.0.1:3128 http://" + target);
     }
 
     private static String curl(NamespaceTestHost host, String arguments) {
