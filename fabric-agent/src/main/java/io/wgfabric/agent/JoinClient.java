@@ -125,6 +125,9 @@ public final class JoinClient {
                                     ? "start it with 'fabric peer run', or run 'fabric peer leave' first"
                                     : "remove it from the cluster with 'fabric node remove', and use --data to choose another directory"));
         }
+        if (options.role() == NodeRole.PEER) {
+            store.requireNoForeignKeys();
+        }
         JoinToken token = parseToken(options);
         ProxySettings proxies = ProxySettings.forRole(options.role());
         if (options.interfaceName() != null) {

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.PrivateKey;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -84,6 +85,17 @@ public final class LocalNodeStore {
 
     boolean isJoining() {
         return directory.exists(NodeDataFileName.PENDING_JOIN);
+    }
+
+    /** Fails if a join would overwrite another program's key or certificate, whose file names are common. */
+    void requireNoForeignKeys() throws IOException {
+        for (var file :
+                List.of(NodeDataFileName.TLS_KEY, NodeDataFileName.TLS_PUBLIC_KEY, NodeDataFileName.TLS_CERTIFICATE)) {
+            if (directory.exists(file) && !directory.exists(NodeDataFileName.WIREGUARD_KEYS)) {
+                throw new IOException("joining would overwrite " + directory.resolve(file)
+                        + "; give the node a data directory of its own");
+            }
+        }
     }
 
     /** Generates the keys and the request ID for a join. Reuses those of an interrupted attempt with the same token. */

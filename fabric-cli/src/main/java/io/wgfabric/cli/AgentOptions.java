@@ -68,7 +68,7 @@ final class AgentOptions {
         onReady.run();
         agent.awaitRemoval()
                 .ifPresent(reason ->
-                        out.println("This node is no longer a cluster member: " + reason + ". Its interface is down."));
+                        out.println("This node is no longer a cluster member: " + reason + ". Its tunnel is down."));
         out.flush();
         return 0;
     }

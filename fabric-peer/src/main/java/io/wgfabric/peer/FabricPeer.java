@@ -75,7 +75,10 @@ public final class FabricPeer implements Closeable {
         proxySelector = new OverlayProxySelector(node);
     }
 
-    /** @param dataDirectory keeps the node's identity and private keys between runs; created with mode 0700 if missing */
+    /**
+     * @param dataDirectory keeps the node's identity and private keys between runs; created with mode 0700 if missing.
+     *     Store nothing else in it.
+     */
     public static Builder builder(Path dataDirectory) {
         return new Builder(dataDirectory);
     }
@@ -236,9 +239,10 @@ public final class FabricPeer implements Closeable {
      * Returns a selector for {@link java.net.http.HttpClient.Builder#proxy} that sends all HTTP, HTTPS and WebSocket requests
      * through the overlay. Its first use starts a proxy on a loopback port, which refuses other processes.
      *
-     * <p>A request to an unreachable host, or to one outside the overlay, fails with an {@link IOException}. Limit the wait
-     * with the request's timeout, because the client's connect timeout may cover only the proxy. Once this peer is closed,
-     * the selector throws {@link java.io.UncheckedIOException}.
+     * <p>A request to an unreachable host, or to one outside the overlay, fails with an {@link IOException} that has the
+     * reason in its message, but is not a {@code ConnectException}. Limit the wait with the request's timeout, because the
+     * client's connect timeout may cover only the proxy. Once this peer is closed, the selector throws {@link
+     * java.io.UncheckedIOException}.
      */
     public ProxySelector proxySelector() {
         return proxySelector;

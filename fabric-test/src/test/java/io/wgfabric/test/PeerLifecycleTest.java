@@ -57,6 +57,21 @@ final class PeerLifecycleTest extends ClusterTestBase {
     }
 
     @Test
+    void joinDoesNotOverwriteTheApplicationsKey() throws IOException {
+        Path key = Files.writeString(Files.createDirectory(data).resolve("tls.key"), "mine");
+        assertStartFails("would overwrite " + key, web(CreateTokenRequest.builder()));
+        assertEquals("mine", Files.readString(key));
+    }
+
+    @Test
+    void leavingKeepsASymbolicLinkToTheDataDirectory() throws IOException {
+        Files.createSymbolicLink(data, Files.createDirectory(data.resolveSibling("volume")));
+        fabric.addPeer(web(CreateTokenRequest.builder().ephemeral(Duration.ofHours(1))))
+                .close();
+        assertTrue(Files.isSymbolicLink(data));
+    }
+
+    @Test
     void pendingPeerStartsOnceApproved() throws Exception {
         FabricPeer.Builder builder = web(CreateTokenRequest.builder().needsApproval());
         assertStartFails("fabric node approve web", builder.startTimeout(Duration.ZERO));

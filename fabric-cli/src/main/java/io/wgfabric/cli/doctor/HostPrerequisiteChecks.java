@@ -88,7 +88,8 @@ final class HostPrerequisiteChecks {
                 : failed(
                         "tun",
                         "/dev/net/tun cannot be opened",
-                        "run 'modprobe tun', or start the container with '--device /dev/net/tun'");
+                        "run 'modprobe tun' and check the device's permissions, start the container with"
+                                + " '--device /dev/net/tun', or join with --userspace");
         return List.of(program, device);
     }
 

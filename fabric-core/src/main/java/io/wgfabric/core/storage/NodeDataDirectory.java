@@ -90,11 +90,11 @@ public record NodeDataDirectory(Path path, SecretFileCipher cipher) {
         }
     }
 
-    /** Deletes all of the node's files. Also deletes the directory if it is then empty and not a mount point. */
+    /** Deletes all of the node's files, and then the directory if it is empty and not a mount point or symbolic link. */
     public void erase() throws IOException {
         clear();
         try (var remaining = Files.list(path)) {
-            if (remaining.findAny().isPresent()) {
+            if (remaining.findAny().isPresent() || Files.isSymbolicLink(path)) {
                 return;
             }
         } catch (NoSuchFileException e) {

@@ -12,7 +12,6 @@ public enum NodeDataFileName {
     KEY_SOCKET("key.sock"),
     STATUS_SOCKET("status.sock"),
     PENDING_JOIN("joining.json"),
-    WIREGUARD_KEYS("wireguard.json"),
     PRESHARED_KEYS("preshared.json"),
     GATEWAY_KEYS("gateway.json"),
     NETMAP("netmap.jws"),
@@ -31,7 +30,9 @@ public enum NodeDataFileName {
     LISTENERS("listeners.json"),
     QUARANTINE("outside.json"),
     FILTER_ERROR("filter-error.json"),
-    PATHS("paths.json");
+    PATHS("paths.json"),
+    /** Written first and deleted last, so it shows that the other files are a node's. */
+    WIREGUARD_KEYS("wireguard.json");
 
     private final String fileName;
 

@@ -35,7 +35,8 @@ final class PortReservations implements Closeable {
             if (required != null) {
                 throw new IOException(
                         "cannot bind UDP port " + required + " (" + e.getMessage()
-                                + "); stop the program that uses it, or choose another port",
+                                + "); stop the program that uses it, or choose another port"
+                                + (required == preferred ? ", e.g. with 'fabric peer set-port'" : ""),
                         e);
             }
             int port = reserve(0);
