@@ -62,7 +62,7 @@ public final class DnsRedirectRules {
         }
     }
 
-    private static String render(Config config) {
+    private static NftablesRuleset render(Config config) {
         NftablesTable rules = new NftablesTable();
         Chain inbound = natHook(rules, "prerouting").add(QUERY + " " + HAS_LISTENER + " accept");
         Chain outbound = natHook(rules, "output");
@@ -71,7 +71,7 @@ public final class DnsRedirectRules {
                 .forEach(address ->
                         inbound.add(to(rules, address), rules.in("saddr", config.subnets()), redirect(address)));
         config.forHost().forEach(address -> outbound.add(to(rules, address), redirect(address)));
-        return rules.render();
+        return rules.build();
     }
 
     private static Chain natHook(NftablesTable rules, String hook) {

@@ -9,7 +9,6 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,9 +26,6 @@ public final class DropStatistics {
     private final Map<DropReason, Long> totals = new EnumMap<>(DropReason.class);
     private final Map<DropReason, Long> lastRead = new EnumMap<>(DropReason.class);
 
-    /** Whether {@link #totals} has been called. Otherwise new rules need not wait for the old counters to be read. */
-    private boolean isObserved;
-
     /** A TCP or UDP connection that the access policy has denied. */
     public record DeniedConnection(Address from, Address to, PortRange port) {}
 
@@ -41,22 +37,24 @@ public final class DropStatistics {
     /** Adds the chain that counts and drops packets for each {@link DropReason}. */
     static void addDropChains(NftablesTable table) {
         for (boolean v4 : new boolean[] {true, false}) {
+            String address = family(v4) + "_addr";
             table.declare(
-                    "set denied_%1$s { type %1$s_addr . %1$s_addr . inet_proto . inet_service;".formatted(family(v4))
-                            + " flags dynamic, timeout; timeout 10m; size " + MAX_DENIED + "; }");
+                    "set",
+                    "denied_" + family(v4),
+                    "type " + address + " . " + address + " . inet_proto . inet_service;"
+                            + " flags dynamic, timeout; timeout 10m; size " + MAX_DENIED + ";");
             table.chain(DropReason.POLICY.chain())
-                    .add("ct direction original meta l4proto { tcp, udp } update @denied_" + family(v4)
-                            + " { %1$s saddr . %1$s daddr . meta l4proto . th dport }".formatted(header(v4)));
+                    .add("ct direction original meta l4proto { tcp, udp } update @denied_" + family(v4) + " { "
+                            + header(v4) + " saddr . " + header(v4) + " daddr . meta l4proto . th dport }");
         }
         for (DropReason reason : DropReason.values()) {
-            table.declare("counter " + reason.chain() + " { packets 0 bytes 0; }");
+            table.declare("counter", reason.chain(), "packets 0 bytes 0;");
             table.chain(reason.chain()).add("counter name " + reason.chain() + " drop");
         }
     }
 
-    /** Returns the number of packets dropped since the first call or earlier. Empty without a filter. */
+    /** Returns the number of dropped packets. Empty without a filter. */
     public synchronized Map<DropReason, Long> totals() {
-        isObserved = true;
         Map<String, Long> counters = COUNTER.matcher(firewall.list("counters table inet " + table))
                 .results()
                 .collect(Collectors.toMap(match -> match.group(1), match -> Long.parseLong(match.group(2))));
@@ -64,24 +62,12 @@ public final class DropStatistics {
             Long count = counters.get(reason.chain());
             if (count != null) {
                 long previous = lastRead.getOrDefault(reason, 0L);
-                // A counter restarts at zero if another program has flushed the ruleset.
+                // A counter restarts at zero if the table is replaced, as after a flush by another program.
                 totals.merge(reason, count >= previous ? count - previous : count, Long::sum);
                 lastRead.put(reason, count);
             }
         }
         return new EnumMap<>(totals);
-    }
-
-    /** Runs an action that replaces the table and returns its error, without losing the counts so far. */
-    synchronized String preserveAcross(Supplier<String> replacement) {
-        if (isObserved) {
-            var unused = totals();
-        }
-        String error = replacement.get();
-        if (error.isEmpty()) {
-            lastRead.clear();
-        }
-        return error;
     }
 
     /** Returns the connections denied in the last ten minutes, or since the rules changed if that is more recent. */

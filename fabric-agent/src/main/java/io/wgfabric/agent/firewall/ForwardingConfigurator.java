@@ -212,7 +212,7 @@ public final class ForwardingConfigurator {
         }
     }
 
-    private String renderRules(Map<Boolean, Set<String>> owned) {
+    private NftablesRuleset renderRules(Map<Boolean, Set<String>> owned) {
         String overlay = set(quoted(interfaces));
         NftablesTable table = new NftablesTable();
         Chain forward = table.hook("forward", 0)
@@ -235,7 +235,7 @@ public final class ForwardingConfigurator {
                 forward.add(anyOf("iifname", quoted(restricted)), drop);
             }
         });
-        return table.render();
+        return table.build();
     }
 
     private void warn(String message) {

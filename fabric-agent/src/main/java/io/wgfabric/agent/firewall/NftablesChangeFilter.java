@@ -7,20 +7,20 @@ import java.util.Set;
 
 /**
  * Tells the changes of other programs from the agent's own in the output of {@code nft monitor}. A transaction is the
- * agent's if it leaves every table that it touches with the marker of the latest rules. The process ID in the output is
+ * agent's if it leaves every table that it touches with the revision chain of the latest rules. The process ID in the output is
  * of no use, because it belongs to the host's PID namespace. Thread-safe.
  */
 final class NftablesChangeFilter {
     private static final String END_OF_TRANSACTION = "# new generation";
 
-    private final Map<String, String> markers = new HashMap<>();
+    private final Map<String, String> revisions = new HashMap<>();
 
-    /** The tables that the current transaction has changed since it last added their marker. */
+    /** The tables that the current transaction has changed since it last added their revision. */
     private final Set<String> unmarked = new HashSet<>();
 
-    /** Announces that the agent loads a table whose last rule has the marker as its comment. */
-    synchronized void expect(String table, String marker) {
-        markers.put(table, '"' + marker + '"');
+    /** Announces that the agent changes a table in a transaction that ends with the given revision chain. */
+    synchronized void expect(String table, String revision) {
+        revisions.put(table, revision);
     }
 
     /** Consumes a line such as {@code add rule inet TABLE ...}. Returns whether it reveals another program's change. */
@@ -30,17 +30,17 @@ final class NftablesChangeFilter {
             unmarked.clear();
             return external;
         }
-        String[] words = line.split(" ", 5);
+        String[] words = line.split(" ", 6);
         if (words.length < 4 || !words[2].equals("inet")) {
             return true;
         }
         String table = words[3];
-        String marker = markers.get(table);
-        if (marker == null) {
+        String revision = revisions.get(table);
+        if (revision == null) {
             // Only the agent can change the copies that it owns.
-            return !markers.containsKey(NftablesFlushProtection.originalOf(table));
+            return !revisions.containsKey(NftablesFlushProtection.originalOf(table));
         }
-        if (words[0].equals("add") && line.contains(marker)) {
+        if (words[0].equals("add") && words.length > 4 && words[4].equals(revision)) {
             unmarked.remove(table);
         } else {
             unmarked.add(table);

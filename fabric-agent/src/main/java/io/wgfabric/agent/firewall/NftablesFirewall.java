@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Maintains the agent's own nftables tables on this host. Other programs flush the ruleset when they load theirs, so
- * the tables are verified after each of their changes. Each table is replaced atomically. Not thread-safe, except
+ * the tables are verified after each of their changes. A table changes atomically, and only where it differs. Not thread-safe, except
  * {@link #onChange} and {@link #list}.
  */
 public final class NftablesFirewall {
@@ -37,7 +37,7 @@ public final class NftablesFirewall {
     private volatile Runnable listener = () -> {};
 
     /** The result of the last attempt to load an nftables table. {@code error} is empty on success. */
-    private record TableState(String rules, String error, long changeCount, long checkedNanos) {}
+    private record TableState(NftablesRuleset rules, String error, long changeCount, long checkedNanos) {}
 
     public NftablesFirewall() {
         this(new ProcessRunner(List.of()));
@@ -80,49 +80,80 @@ public final class NftablesFirewall {
      * Installs an nftables table with the given rules. Restores the table if it was removed. While this process runs,
      * the rules stay active without interruption.
      *
-     * @param rules the table body
      * @return the reason why the rules are not active; empty on success
      */
-    String apply(String table, String rules) {
+    String apply(String table, NftablesRuleset rules) {
         var unused = changeCount();
-
-        String error = ensureLoaded(table, rules);
+        boolean updated = tryUpdate(table, rules);
+        if (updated) {
+            flushGuard.update(table, rules);
+        }
+        String error = updated && !hasUncheckedChanges(table) ? "" : ensureLoaded(table, rules);
         if (error.isEmpty()) {
             flushGuard.protect(table, rules);
         }
         return error;
     }
 
+    private boolean hasUncheckedChanges(String table) {
+        TableState last = tables.get(table);
+        return last == null || last.changeCount() != changeCount.get();
+    }
+
+    /** Applies the difference from the last rules, if any. This does not repair or hide a change by another program. */
+    private boolean tryUpdate(String table, NftablesRuleset rules) {
+        TableState last = tables.get(table);
+        if (last == null || !last.error().isEmpty() || last.rules().equals(rules)) {
+            return false;
+        }
+        changeFilter.expect(table, rules.revision());
+        boolean updated = rules.update(table, "", last.rules())
+                .filter(commands -> run(commands).isSuccess())
+                .isPresent();
+        if (updated) {
+            tables.put(table, new TableState(rules, "", last.changeCount(), last.checkedNanos()));
+        }
+        return updated;
+    }
+
     /** Like {@link #apply}, but starts no process that guards the table afterwards. */
-    String ensureLoaded(String table, String rules) {
+    String ensureLoaded(String table, NftablesRuleset rules) {
         if (!isInstalled()) {
             return "nft is not installed (package nftables)";
         }
         TableState last = tables.get(table);
-        long currentCount = changeCount.get();
-        long now = System.nanoTime();
-        String marker = "rules " + Integer.toHexString(rules.hashCode());
-        boolean present = false;
-        if (last != null && last.rules().equals(rules)) {
-            if (last.changeCount() == currentCount && now - last.checkedNanos() < RECHECK_INTERVAL_NANOS) {
-                return last.error();
-            }
-            present = list("chain inet " + table + " revision").contains(marker);
-            if (last.error().isEmpty() && !present) {
-                LOGGER.log(Level.WARNING, "Another program removed the agent's nftables rules; restoring them");
-            }
+        if (last != null && last.rules().equals(rules) && isIntact(table, last)) {
+            return last.error();
         }
-        changeFilter.expect(table, marker);
-        String error = present ? "" : load(table, rules + "  chain revision { return comment \"" + marker + "\"; }\n");
-        tables.put(table, new TableState(rules, error, currentCount, now));
+        long currentCount = changeCount.get();
+        changeFilter.expect(table, rules.revision());
+        String error = replace(table, rules);
+        tables.put(table, new TableState(rules, error, currentCount, System.nanoTime()));
         return error;
     }
 
-    /** Installs an nftables table. Returns the error from {@code nft}, or an empty string on success. */
-    private String load(String table, String rules) {
-        String script = "table inet " + table + "\ndelete table inet " + table + "\ntable inet " + table + " {\n"
-                + rules + "}\n";
-        ProcessRunner.Result result = runner.run(List.of(NFT, "-f", "-"), script.getBytes(StandardCharsets.US_ASCII));
+    /** Returns whether the result of the last attempt still holds. Reads the table only if it may have changed. */
+    private boolean isIntact(String table, TableState last) {
+        long currentCount = changeCount.get();
+        long now = System.nanoTime();
+        if (!hasUncheckedChanges(table) && now - last.checkedNanos() < RECHECK_INTERVAL_NANOS) {
+            return true;
+        }
+        if (!last.error().isEmpty()) {
+            return false;
+        }
+        if (list("chain inet " + table + " " + last.rules().revision()).contains("return")) {
+            tables.put(table, new TableState(last.rules(), "", currentCount, now));
+            return true;
+        }
+        LOGGER.log(Level.WARNING, "Another program removed the agent's nftables rules; restoring them");
+        return false;
+    }
+
+    /** Replaces an nftables table. Returns the error from {@code nft}, or an empty string on success. */
+    private String replace(String table, NftablesRuleset rules) {
+        ProcessRunner.Result result =
+                run("table inet " + table + "\ndelete table inet " + table + "\n" + rules.create(table, ""));
         String error = result.isSuccess()
                 ? ""
                 : LOAD_ERROR_PREFIX + result.stderr().lines().findFirst().orElse(result.errorMessage());
@@ -130,6 +161,10 @@ public final class NftablesFirewall {
             LOGGER.log(Level.WARNING, error);
         }
         return error;
+    }
+
+    private ProcessRunner.Result run(String transaction) {
+        return runner.run(List.of(NFT, "-f", "-"), transaction.getBytes(StandardCharsets.US_ASCII));
     }
 
     void delete(String table) {

@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class NftablesFlushProtection {
     private static final Logger LOGGER = System.getLogger(NftablesFlushProtection.class.getName());
     private static final String COPY_SUFFIX = "_held";
+    private static final String FLAGS = "flags owner;";
     private static final Pattern PRIORITY = Pattern.compile(" priority (-?\\d+)");
 
     /** The amount of obsolete rules at which the nft process is replaced. It keeps all input in its command history. */
@@ -33,7 +33,7 @@ final class NftablesFlushProtection {
     private static final String COMMAND = "HOME=/dev/null exec nft -i >/dev/null 2>&1";
 
     private final ProcessRunner runner;
-    private final Map<String, String> copies = new HashMap<>();
+    private final Map<String, NftablesRuleset> copies = new HashMap<>();
     private @Nullable Process nft;
     private long obsoleteBytes;
 
@@ -46,27 +46,43 @@ final class NftablesFlushProtection {
         return table.endsWith(COPY_SUFFIX) ? table.substring(0, table.length() - COPY_SUFFIX.length()) : table;
     }
 
-    void protect(String table, String rules) {
+    /** Replaces the copy of a table, unless it has these rules. */
+    void protect(String table, NftablesRuleset rules) {
         if (nft != null && !nft.isAlive()) {
             stop();
         }
         if (!rules.equals(copies.get(table))) {
-            obsoleteBytes +=
-                    Objects.requireNonNullElse(copies.remove(table), "").length();
+            NftablesRuleset previous = copies.remove(table);
+            obsoleteBytes += previous == null ? 0 : previous.size();
             if (nft != null && obsoleteBytes > MAX_OBSOLETE_BYTES) {
                 restart(nft);
             }
             // Delete the old copy in its own transaction. If nft rejects the new rules, the old copy must not keep
             // dropping traffic that they allow.
-            String copy = "table inet " + table + COPY_SUFFIX;
-            send("delete " + copy);
-            send(copy + " { flags owner; " + afterOriginal(rules).replace("\n", "; ") + "}");
+            send("delete table inet " + table + COPY_SUFFIX);
+            send(afterOriginal(rules.create(table + COPY_SUFFIX, FLAGS)));
             copies.put(table, rules);
         }
     }
 
+    /** Repeats on the copy an update that has succeeded on its table. Follow it with {@link #protect}, the fallback. */
+    void update(String table, NftablesRuleset rules) {
+        NftablesRuleset previous = copies.get(table);
+        if (previous == null || nft == null || !nft.isAlive() || obsoleteBytes > MAX_OBSOLETE_BYTES) {
+            return;
+        }
+        String copy = table + COPY_SUFFIX;
+        rules.update(copy, FLAGS, previous).ifPresent(commands -> {
+            obsoleteBytes += commands.length();
+            copies.put(table, rules);
+            send(afterOriginal(commands));
+            // This transaction succeeds only if the update has failed, and removes the outdated copy.
+            send("flush chain inet " + copy + " " + previous.revision() + "\ndelete table inet " + copy);
+        });
+    }
+
     private void restart(Process process) {
-        Map<String, String> current = Map.copyOf(copies);
+        Map<String, NftablesRuleset> current = Map.copyOf(copies);
         stop();
         // The names of the copies are taken until their owner has exited.
         process.onExit()
@@ -89,8 +105,8 @@ final class NftablesFlushProtection {
         }
     }
 
-    /** Sends one line, which is one transaction, to the nft process. */
-    private void send(String line) {
+    /** Sends commands to the nft process on one line, which makes them one transaction. */
+    private void send(String commands) {
         try {
             Process process = nft;
             if (process == null) {
@@ -98,7 +114,7 @@ final class NftablesFlushProtection {
                 nft = process;
             }
             OutputStream stdin = process.getOutputStream();
-            stdin.write((line + "\n").getBytes(StandardCharsets.US_ASCII));
+            stdin.write((commands.replace('\n', ';') + "\n").getBytes(StandardCharsets.US_ASCII));
             stdin.flush();
         } catch (IOException | NetworkConfigException e) {
             String message = "Cannot protect the firewall rules against ''nft flush ruleset'' by other programs: {0}";

@@ -1,23 +1,25 @@
 package io.wgfabric.agent.firewall;
 
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.net.Prefix;
-import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the body of an nftables table of the {@code inet} family, which handles IPv4 and IPv6. Not thread-safe. */
+/** Builds the content of an nftables table of the {@code inet} family, which handles IPv4 and IPv6. Not thread-safe. */
 final class NftablesTable {
+    /** The length of the hash in a set's name. Before Linux 4.14, a name has at most 31 characters. */
+    private static final int SET_HASH_DIGITS = 20;
+
     private final Map<List<Prefix>, String> addressSets = new HashMap<>();
-    private final StringBuilder declarations = new StringBuilder();
+    private final Map<String, String> objects = new LinkedHashMap<>();
     private final Map<String, Chain> chains = new LinkedHashMap<>();
 
     /** A condition of a rule. */
@@ -46,11 +48,14 @@ final class NftablesTable {
 
         /** Adds a rule for each address family that can match, or a single one if the family makes no difference. */
         Chain add(Match match, String statement) {
-            Stream.of(true, false)
-                    .map(match::render)
-                    .filter(Objects::nonNull)
-                    .distinct()
-                    .forEach(expression -> add(expression + " " + statement));
+            String v4 = match.render(true);
+            String v6 = match.render(false);
+            if (v4 != null) {
+                add(v4 + " " + statement);
+            }
+            if (v6 != null && !v6.equals(v4)) {
+                add(v6 + " " + statement);
+            }
             return this;
         }
 
@@ -79,9 +84,9 @@ final class NftablesTable {
         return chain("on_" + hook).add("type filter hook " + hook + " priority " + priority + "; policy accept;");
     }
 
-    /** Adds a named object, such as a set or counter. */
-    void declare(String declaration) {
-        declarations.append("  ").append(declaration).append('\n');
+    /** Adds a named object of a type such as {@code set} or {@code counter}. */
+    void declare(String type, String name, String definition) {
+        objects.put(type + " " + name, definition);
     }
 
     /** Matches packets whose {@code saddr} or {@code daddr} is in one of the prefixes. */
@@ -127,19 +132,29 @@ final class NftablesTable {
     }
 
     private Optional<String> addressSet(Collection<Prefix> prefixes, boolean v4) {
-        List<Prefix> elements = Prefix.outermost(
-                prefixes.stream().filter(prefix -> prefix.isV4() == v4).toList());
-        if (elements.size() <= 1) {
-            return elements.stream().map(Prefix::toString).findAny();
+        List<Prefix> family = new ArrayList<>(prefixes.size());
+        for (Prefix prefix : prefixes) {
+            if (prefix.isV4() == v4) {
+                family.add(prefix);
+            }
         }
-        String name = addressSets.get(elements);
-        if (name == null) {
-            name = "addresses" + addressSets.size();
-            addressSets.put(elements, name);
-            declare("set %s { type %s_addr; flags interval; elements = %s; }"
-                    .formatted(name, family(v4), set(mergeConsecutive(elements))));
+        return family.isEmpty() ? Optional.empty() : Optional.of(addressSets.computeIfAbsent(family, this::newSet));
+    }
+
+    /** Returns the expression for prefixes of one family. A set is named after its elements, so it never changes. */
+    private String newSet(List<Prefix> prefixes) {
+        List<Prefix> outermost = Prefix.outermost(prefixes);
+        Prefix first = outermost.get(0);
+        if (outermost.size() == 1) {
+            return first.toString();
         }
-        return Optional.of("@" + name);
+        String elements = set(mergeConsecutive(outermost));
+        String name = "addresses_"
+                + Bytes.sha256(elements.getBytes(StandardCharsets.US_ASCII))
+                        .hex()
+                        .substring(0, SET_HASH_DIGITS);
+        declare("set", name, "type " + family(first.isV4()) + "_addr; flags interval; elements = " + elements + ";");
+        return "@" + name;
     }
 
     /** Renders each run of consecutive addresses as one range. Pools are allocated in order, so most sets shrink. */
@@ -157,17 +172,14 @@ final class NftablesTable {
     }
 
     private static boolean areConsecutiveAddresses(Prefix first, Prefix second) {
-        Prefix all = Prefix.of(first.address(), 0);
-        return first.size().equals(BigInteger.ONE)
+        return first.length() == first.address().bits()
                 && second.length() == first.length()
-                && all.indexOf(second.address())
-                        .subtract(all.indexOf(first.address()))
-                        .equals(BigInteger.ONE);
+                && second.address().equals(first.address().next());
     }
 
-    String render() {
-        StringBuilder text = new StringBuilder(declarations);
-        chains.forEach((name, chain) -> text.append("  chain " + name + " {\n" + chain.rules + "  }\n"));
-        return text.toString();
+    NftablesRuleset build() {
+        Map<String, String> lines = new LinkedHashMap<>();
+        chains.forEach((name, chain) -> lines.put(name, chain.rules.toString()));
+        return new NftablesRuleset(objects, lines);
     }
 }

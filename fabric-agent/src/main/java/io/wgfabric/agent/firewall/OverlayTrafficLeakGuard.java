@@ -42,10 +42,9 @@ public final class OverlayTrafficLeakGuard {
         if (interfaces.isEmpty() || !NftablesFirewall.isInstalled()) {
             return;
         }
-        String rules = renderRules(config);
-        if (!rules.isEmpty()) {
+        if (needsRules(config)) {
             removed = false;
-            var unused = firewall.apply(table, rules);
+            var unused = firewall.apply(table, render(config));
         } else if (!removed) {
             removed = true;
             firewall.delete(table);
@@ -58,19 +57,18 @@ public final class OverlayTrafficLeakGuard {
      * @return the reason why the rules are not active; empty on success
      */
     public String applyOnce(RouteConfig config) {
-        String rules = renderRules(config);
-        if (rules.isEmpty()) {
+        if (!needsRules(config)) {
             firewall.delete(table);
             return "";
         }
-        return firewall.ensureLoaded(table, rules);
+        return firewall.ensureLoaded(table, render(config));
     }
 
-    /** Returns the body of the nftables table, or an empty string if no rules are needed. */
-    String renderRules(RouteConfig config) {
-        if (config.pools(true).isEmpty() && config.pools(false).isEmpty() && !config.useExitNode()) {
-            return "";
-        }
+    private static boolean needsRules(RouteConfig config) {
+        return !config.pools(true).isEmpty() || !config.pools(false).isEmpty() || config.useExitNode();
+    }
+
+    private NftablesRuleset render(RouteConfig config) {
         NftablesTable rules = new NftablesTable();
         Chain inbound = rules.hook("prerouting", PacketFilterRenderer.BEFORE_NAT + 10);
         addRules(rules, inbound, config, "iifname", "dport", "saddr");
@@ -78,7 +76,7 @@ public final class OverlayTrafficLeakGuard {
         if (config.useExitNode()) {
             ExitDnsRenderer.render(rules, config, interfaces);
         }
-        return rules.render();
+        return rules.build();
     }
 
     private void addRules(

@@ -26,7 +26,7 @@ public final class PacketFilter {
 
     private @Nullable Config config;
     private HostInterfaces host = HostInterfaces.NONE;
-    private String rules = "";
+    private @Nullable NftablesRuleset rules;
 
     /**
      * The destinations that a node serves, and who may connect to them.
@@ -89,16 +89,13 @@ public final class PacketFilter {
      * @return the reason why the rules are not active; empty if they are
      */
     public String apply(Config newConfig, HostInterfaces newHost) {
-        String previous = rules;
-        if (!newConfig.equals(config) || !newHost.equals(host)) {
+        if (rules == null || !newConfig.equals(config) || !newHost.equals(host)) {
             rules = PacketFilterRenderer.render(interfaceName, newConfig, newHost);
             config = newConfig;
             host = newHost;
         }
         try {
-            return previous.isEmpty() || previous.equals(rules)
-                    ? firewall.apply(table, rules)
-                    : drops.preserveAcross(() -> firewall.apply(table, rules));
+            return firewall.apply(table, rules);
         } catch (NetworkConfigException e) {
             if (Thread.currentThread().isInterrupted()) {
                 // The agent is stopping, which must leave the tunnel up.

@@ -62,12 +62,12 @@ public final class PacketFilterRenderer {
                 .toList();
     }
 
-    /** Returns the body of the table for the node whose main interface has the given name. */
-    public static String render(String interfaceName, PacketFilter.Config config, HostInterfaces host) {
+    /** Returns the content of the table for the node whose main interface has the given name. */
+    public static NftablesRuleset render(String interfaceName, PacketFilter.Config config, HostInterfaces host) {
         return new PacketFilterRenderer(interfaceName, config, host).render();
     }
 
-    private String render() {
+    private NftablesRuleset render() {
         DropStatistics.addDropChains(table);
         new PolicyChainRenderer(table, config, REQUEST).render();
         new PolicyChainRenderer(table, config, REPLY).render();
@@ -109,7 +109,7 @@ public final class PacketFilterRenderer {
         if (!config.forwarding().localSubnets().isEmpty()) {
             addSourceNat();
         }
-        return table.render();
+        return table.build();
     }
 
     /**

@@ -52,7 +52,7 @@ public final class PortSharingRules {
         firewall.delete(table);
     }
 
-    private static String render(Map<Integer, Integer> ports) {
+    private static NftablesRuleset render(Map<Integer, Integer> ports) {
         NftablesTable rules = new NftablesTable();
         NftablesTable.Chain output = rules.hook("output", BEFORE_TRACKING);
         NftablesTable.Chain input = rules.hook("input", AFTER_FILTERS);
@@ -60,14 +60,14 @@ public final class PortSharingRules {
             output.add("udp sport " + agent + " udp sport set " + wireGuard);
             input.add("udp dport " + wireGuard + " " + NOT_WIREGUARD + " udp dport set " + agent);
         });
-        return rules.render();
+        return rules.build();
     }
 
     /**
      * Recent kernels do not let a user namespace rewrite headers, but do allow NAT. NAT applies to a whole flow, so the
      * agent's packets are tracked in a zone apart from WireGuard's. A firewall in the same namespace sees the agent's port.
      */
-    private static String renderWithNat(Map<Integer, Integer> ports) {
+    private static NftablesRuleset renderWithNat(Map<Integer, Integer> ports) {
         NftablesTable rules = new NftablesTable();
         NftablesTable.Chain output = rules.hook("output", BEFORE_TRACKING).add("oifname \"lo\" accept");
         NftablesTable.Chain prerouting =
@@ -85,7 +85,7 @@ public final class PortSharingRules {
             source.add("udp sport " + agent + zone + " masquerade to :" + wireGuard);
             destination.add("udp dport " + wireGuard + zone + " redirect to :" + agent);
         });
-        return rules.render();
+        return rules.build();
     }
 
     private static boolean isInUserNamespace() {

@@ -9,11 +9,11 @@ import org.junit.jupiter.api.Test;
 class NftablesChangeFilterTest {
     private static final String DELETE = "delete table inet wgfabric_wgf0";
     private static final String ADD = "add table inet wgfabric_wgf0";
-    private static final String MARK = "add rule inet wgfabric_wgf0 revision return comment \"rules 48ec\"";
+    private static final String MARK = "add rule inet wgfabric_wgf0 revision_48ec return";
 
     private static boolean isExternal(String... transaction) {
         NftablesChangeFilter filter = new NftablesChangeFilter();
-        filter.expect("wgfabric_wgf0", "rules 48ec");
+        filter.expect("wgfabric_wgf0", "revision_48ec");
         return Stream.concat(Stream.of(transaction), Stream.of("# new generation 8 by process 1736 (nft)"))
                 .anyMatch(filter::isExternalChange);
     }
@@ -21,6 +21,8 @@ class NftablesChangeFilterTest {
     @Test
     void ignoresTheAgentsOwnTransactions() {
         assertFalse(isExternal(DELETE, ADD, MARK));
+        assertFalse(
+                isExternal("delete rule inet wgfabric_wgf0 c handle 9", "add chain inet wgfabric_wgf0 revision_48ec"));
         assertFalse(isExternal(DELETE + "_held"));
     }
 

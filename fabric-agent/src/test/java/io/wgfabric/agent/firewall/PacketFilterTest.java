@@ -20,17 +20,26 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the packet filter with real nftables, between nodes with real WireGuard tunnels. */
 @Tag("host")
 class PacketFilterTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77:1::/48"));
+
+    private static final String TABLE = "wgfabric_wgf0";
 
     /** An address in a subnet behind one of the nodes. */
     private static final Address PRINTER = Address.parse("192.168.7.9");
@@ -74,6 +83,10 @@ class PacketFilterTest {
         ProcessRunner.Result result = runner.run("timeout", "1", "bash", "-c", "</dev/tcp/" + to + "/" + port);
         assertFalse(result.isSuccess(), "no process should be listening on the port");
         return result.stderr().contains("refused");
+    }
+
+    private static NftablesRuleset chain(String name, String rule) {
+        return new NftablesRuleset(Map.of(), Map.of(name, rule + "\n"));
     }
 
     private static NftablesFirewall firewall(Node node) {
@@ -189,21 +202,25 @@ class PacketFilterTest {
         firewall.release();
     }
 
+    private static FilterRule randomRule(Random random, Node node) {
+        String[] portFormats = {"tcp/%d", "udp/%d", "tcp/%d-60000", "udp/%1$d-%1$d", "icmp", "tcp", "udp"};
+        Prefix from = Prefix.of(POOLS.get(0).at(random.nextInt(60_000)), 20 + random.nextInt(13));
+        PortRange ports =
+                PortRange.parse(portFormats[random.nextInt(portFormats.length)].formatted(1 + random.nextInt(59_000)));
+        return new FilterRule(
+                List.of(from, node.v4.toPrefix(), node.v6.toPrefix()),
+                random.nextInt(4) == 0 ? List.of(Prefix.parse("0.0.0.0/0"), PRINTER.toPrefix()) : null,
+                random.nextInt(9) == 0 ? null : List.of(ports));
+    }
+
     @Test
     void nftAcceptsThousandRandomRules() {
         Random random = new Random(31);
-        String[] portFormats = {"tcp/%d", "udp/%d", "tcp/%d-60000", "udp/%1$d-%1$d", "icmp", "tcp", "udp"};
         Node node = testbed.add("a");
         for (int count : new int[] {1, 10, 1_000}) {
             FilterRule[] rules = new FilterRule[count];
             for (int i = 0; i < count; i++) {
-                Prefix from = Prefix.of(POOLS.get(0).at(random.nextInt(60_000)), 20 + random.nextInt(13));
-                PortRange ports = PortRange.parse(
-                        portFormats[random.nextInt(portFormats.length)].formatted(1 + random.nextInt(59_000)));
-                rules[i] = new FilterRule(
-                        List.of(from, node.v6.toPrefix()),
-                        random.nextInt(4) == 0 ? List.of(Prefix.parse("0.0.0.0/0"), PRINTER.toPrefix()) : null,
-                        random.nextInt(9) == 0 ? null : List.of(ports));
+                rules[i] = randomRule(random, node);
             }
             NftablesFirewall firewall = firewall(node);
             assertEquals("", filter(node, firewall).apply(config(node, rules), HostInterfaces.NONE));
@@ -214,15 +231,86 @@ class PacketFilterTest {
         }
     }
 
+    @Test
+    void updatesGiveTheSameRulesAsReplacement() {
+        Random random = new Random(47);
+        Node updated = testbed.add("a");
+        Node replaced = testbed.add("b");
+        NftablesFirewall firewall = firewall(updated);
+        PacketFilter filter = new PacketFilter(firewall, "wgf0");
+        String handle = null;
+        for (int round = 0; round < 30; round++) {
+            List<FilterRule> rules = Stream.generate(() -> randomRule(random, updated))
+                    .limit(random.nextInt(8))
+                    .toList();
+            var config = config(
+                    List.of(updated.v4, updated.v6),
+                    random.nextBoolean() ? List.of(PRINTER.toPrefix()) : List.of(),
+                    random.nextInt(6) == 0 ? null : rules);
+            assertEquals("", filter.apply(config, HostInterfaces.NONE));
+            assertEquals(
+                    "",
+                    firewall(replaced)
+                            .ensureLoaded(TABLE, PacketFilterRenderer.render("wgf0", config, HostInterfaces.NONE)));
+
+            Set<String> expected = objects(replaced, TABLE);
+            assertEquals(expected, objects(updated, TABLE), "round " + round);
+            await("the copy in round " + round)
+                    .until(() -> objects(updated, TABLE + "_held").equals(expected));
+            String current = updated.run("nft", "-a", "list", "table", "inet", TABLE)
+                    .lines()
+                    .findFirst()
+                    .orElseThrow();
+            handle = handle == null ? current : handle;
+            assertEquals(handle, current, "the table should not have been replaced");
+        }
+        firewall.release();
+    }
+
+    /** Returns the chains and sets of a table, without the hook priorities, which differ in the copy. */
+    private static Set<String> objects(Node node, String table) {
+        String text = node.run("nft", "-n", "list", "table", "inet", table);
+        return Pattern.compile("(?ms)^\t\\w+ \\w+ \\{$.*?^\t}$")
+                .matcher(text.replaceAll("priority -?\\d+", ""))
+                .results()
+                .map(MatchResult::group)
+                .collect(Collectors.toSet());
+    }
+
+    /** The agent may change its rules before it learns that another program has just done so. */
+    @ParameterizedTest
+    @ValueSource(strings = {"flush table", "delete table"})
+    void updateDoesNotHideDamageByAnotherProgram(String damage) {
+        Node node = testbed.add("a");
+        NftablesFirewall firewall = firewall(node);
+        PacketFilter filter = new PacketFilter(firewall, "wgf0");
+        AtomicInteger changes = new AtomicInteger();
+        firewall.onChange(changes::incrementAndGet);
+        filter.apply(config(node), HostInterfaces.NONE);
+        await("nft monitor")
+                .until(() ->
+                        node.run("nft", "add table other; delete table other").isEmpty() && changes.get() > 0);
+
+        node.run("nft", damage + " inet " + TABLE);
+
+        await().until(() -> {
+            filter.apply(config(node, allowFrom(node, "tcp/80")), HostInterfaces.NONE);
+            return node.run("nft", "list", "chain", "inet", TABLE, "on_prerouting")
+                    .contains("goto from_overlay");
+        });
+        firewall.release();
+    }
+
     /** Tests that errors are tracked separately for each nftables table. */
     @Test
     void tracksErrorsPerTable() {
-        String validRules = "chain in { type filter hook input priority 0;\niifname \"none\" drop\n}\n";
+        NftablesRuleset validRules = chain("in", "iifname \"none\" drop");
+        NftablesRuleset invalidRules = chain("in", "no such words drop");
         NftablesFirewall firewall = firewall(testbed.add("a"));
-        String error = firewall.apply("refused", "no such words drop\n");
+        String error = firewall.apply("refused", invalidRules);
         assertTrue(error.startsWith("nft failed to load the firewall rules: "), error);
         assertEquals("", firewall.apply("taken", validRules));
-        assertEquals(error, firewall.apply("refused", "no such words drop\n"));
+        assertEquals(error, firewall.apply("refused", invalidRules));
         assertEquals("", firewall.apply("taken", validRules));
         firewall.release();
     }
@@ -242,15 +330,15 @@ class PacketFilterTest {
     void replacesNftProcessBeforeItsHistoryGrowsLarge() {
         Node node = testbed.add("a");
         NftablesFlushProtection protection = new NftablesFlushProtection(new ProcessRunner(node.prefix()));
-        protection.protect("small", "chain kept { }\n");
-        protection.protect("large", "chain first { }\n" + " ".repeat(2 << 20));
+        protection.protect("small", chain("kept", ""));
+        protection.protect("large", chain("first", " ".repeat(2 << 20)));
         ProcessHandle first = ProcessHandle.current()
                 .children()
                 .filter(child -> child.info().commandLine().orElse("").endsWith("nft -i"))
                 .max(Comparator.comparing(child -> child.info().startInstant().orElseThrow()))
                 .orElseThrow();
 
-        protection.protect("large", "chain updated { }\n");
+        protection.protect("large", chain("updated", ""));
 
         assertFalse(first.isAlive());
         await().until(() -> Stream.of("kept", "updated").allMatch(node.run("nft", "list", "ruleset")::contains));
