@@ -173,7 +173,7 @@ class NodeJoinPerformanceTest {
             for (int watcher = 0; watcher < WATCHERS; watcher++) {
                 current = published();
             }
-            PublishedNetmap.PublishedDelta delta = Objects.requireNonNull(current.nextDelta(previousVersion));
+            PublishedNetmap.PublishedDelta delta = Objects.requireNonNull(current.deltaSince(previousVersion));
             deltaBytes += delta.line().length;
             allocatedBefore = allocated();
             verified = verifier.applyDelta(verified, delta.text(), 1);
@@ -272,7 +272,7 @@ class NodeJoinPerformanceTest {
                 long signaturesBefore = fabric.keyring().signer().signatureCount();
                 IntSummaryStatistics bytes = allowPort("tcp/443").entrySet().stream()
                         .flatMap(entry -> Stream.ofNullable(entry.getValue()
-                                .nextDelta(before.getOrDefault(entry.getKey(), entry.getValue())
+                                .deltaSince(before.getOrDefault(entry.getKey(), entry.getValue())
                                         .stateVersion())))
                         .mapToInt(delta -> delta.line().length)
                         .summaryStatistics();

@@ -6,6 +6,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.SignedNetmapDelta;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.ProbeMessages.ProbeInstruction;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -31,14 +32,11 @@ public final class NetmapStreamClient implements AutoCloseable {
     /** How long the stream may be silent before the manager is considered dead. Managers send a keepalive every 2 s. */
     static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
-    /**
-     * The timeout after a keepalive that announces 5 s of silence. It leaves time to reach another manager before the
-     * node counts as offline.
-     */
-    static final Duration QUIET_READ_TIMEOUT = Duration.ofMillis(6_500);
+    /** The timeout after a keepalive that announces a longer silence. */
+    static final Duration QUIET_READ_TIMEOUT = NodePresenceTracker.PROBE_INTERVAL.plusMillis(1_500);
 
-    /** The end of such a keepalive line. Managers send it only to a node that has asked for a quiet stream. */
-    private static final String QUIET_SUFFIX = ",\"next\":5}";
+    /** The field of such a keepalive line. Managers send it only to a node that has asked for a quiet stream. */
+    private static final String QUIET_FIELD = "\"next\":";
 
     /** The prefix of a keepalive line. Most lines are keepalives and need no parsing. */
     private static final String KEEPALIVE_PREFIX = "{\"ping\":";
@@ -209,7 +207,7 @@ public final class NetmapStreamClient implements AutoCloseable {
 
     private boolean dispatch(String text) throws IOException {
         if (text.startsWith(KEEPALIVE_PREFIX)) {
-            readTimeout = text.endsWith(QUIET_SUFFIX) ? QUIET_READ_TIMEOUT : READ_TIMEOUT;
+            readTimeout = text.contains(QUIET_FIELD) ? QUIET_READ_TIMEOUT : READ_TIMEOUT;
             return true;
         }
         if (SignedNetmapDelta.hasDeltaFraming(text)) {

@@ -8,7 +8,11 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +92,34 @@ public record NetmapDelta(
                 header.equals(from.header()) ? null : header,
                 changed,
                 removed);
+    }
+
+    /** Returns one delta with the effect of several consecutive ones, which must be in order. */
+    public static NetmapDelta combine(List<NetmapDelta> deltas) {
+        Netmap header = null;
+        Map<NodeId, Member> changed = new TreeMap<>();
+        Set<NodeId> removed = new TreeSet<>();
+        for (NetmapDelta delta : deltas) {
+            header = delta.header() == null ? header : delta.header();
+            for (NodeId id : delta.removed()) {
+                changed.remove(id);
+                removed.add(id);
+            }
+            for (Member member : delta.changed()) {
+                removed.remove(member.id());
+                changed.put(member.id(), member);
+            }
+        }
+        NetmapDelta last = deltas.get(deltas.size() - 1);
+        return new NetmapDelta(
+                last.cluster(),
+                last.epoch(),
+                last.revision(),
+                deltas.get(0).previous(),
+                last.digest(),
+                header,
+                List.copyOf(changed.values()),
+                List.copyOf(removed));
     }
 
     private static int skipRemoved(List<Member> members, int start, NodeId id, List<NodeId> removed) {

@@ -23,16 +23,22 @@ public final class PublishedNetmap {
     /**
      * A signed incremental netmap update, serialized for sending.
      *
-     * @param digest the digest of the resulting netmap
      * @param text the {@link SignedNetmapDelta#line}
      * @param line the text and a newline in UTF-8; must not be modified
      */
     @SuppressWarnings("ArrayRecordComponent")
-    public record PublishedDelta(Revision previous, Revision revision, Bytes digest, String text, byte[] line) {
-        static PublishedDelta of(NetmapDelta delta, SignedNetmapDelta signed) {
-            String text = signed.line();
-            byte[] line = (text + "\n").getBytes(StandardCharsets.UTF_8);
-            return new PublishedDelta(delta.previous(), delta.revision(), delta.digest(), text, line);
+    public record PublishedDelta(NetmapDelta content, String text, byte[] line) {
+        static PublishedDelta of(NetmapDelta delta, NetmapSigner signer) {
+            String text = signer.sign(delta).line();
+            return new PublishedDelta(delta, text, (text + "\n").getBytes(StandardCharsets.UTF_8));
+        }
+
+        public Revision previous() {
+            return content.previous();
+        }
+
+        public Revision revision() {
+            return content.revision();
         }
     }
 
@@ -42,6 +48,9 @@ public final class PublishedNetmap {
     private final Revision baseRevision;
     /** The recent incremental netmap updates, in order and without gaps. */
     private final List<PublishedDelta> deltas;
+
+    /** The last delta that {@link #deltaSince} has combined. Most nodes that lag have missed the same deltas. */
+    private volatile @Nullable PublishedDelta combined;
 
     private PublishedNetmap(
             NetmapWithDigest latest,
@@ -88,7 +97,7 @@ public final class PublishedNetmap {
         NetmapWithDigest next = latest.next(netmap);
         NetmapDelta delta = NetmapDelta.between(latest, next);
         List<PublishedDelta> appended = new ArrayList<>(deltas);
-        appended.add(PublishedDelta.of(delta, signer.sign(delta)));
+        appended.add(PublishedDelta.of(delta, signer));
         long bytesSinceBase = appended.stream()
                 .filter(entry -> baseRevision.isBefore(entry.revision()))
                 .mapToLong(entry -> entry.line().length)
@@ -125,17 +134,39 @@ public final class PublishedNetmap {
         return new SignedNetmap(base, sinceBase.map(PublishedDelta::text).toList());
     }
 
-    /** Returns the next netmap delta that a node needs. Null if the node's version is current or too old. */
-    public @Nullable PublishedDelta nextDelta(StateVersion nodeVersion) {
+    /**
+     * Returns one delta that brings a node to the latest version. Null if its version is current or too old. Several
+     * changes are signed again as one, because each delta costs a node a signature check, a digest and a disk sync.
+     */
+    public @Nullable PublishedDelta deltaSince(StateVersion nodeVersion) {
         List<PublishedDelta> missed = deltasSince(nodeVersion);
-        return missed.isEmpty() ? null : missed.get(0);
+        if (missed.size() < 2) {
+            return missed.isEmpty() ? null : missed.get(0);
+        }
+        PublishedDelta cached = combined;
+        if (cached == null || !cached.previous().equals(missed.get(0).previous())) {
+            cached = PublishedDelta.of(
+                    NetmapDelta.combine(
+                            missed.stream().map(PublishedDelta::content).toList()),
+                    signer);
+            combined = cached;
+        }
+        return cached;
+    }
+
+    /** Returns the difference from an older netmap. Null if it is not older, or its signer or epoch is another. */
+    public @Nullable NetmapDelta changesSince(PublishedNetmap older) {
+        boolean follows = older.signer == signer
+                && older.netmap().epoch() == netmap().epoch()
+                && older.stateVersion().isBefore(stateVersion());
+        return follows ? NetmapDelta.between(older.latest, latest) : null;
     }
 
     /**
      * Returns the deltas that update a node's netmap to the latest version. The list is empty if the node's version is
      * current or too old. Unless there is only one delta, they are together no larger than the full netmap.
      */
-    public List<PublishedDelta> deltasSince(StateVersion nodeVersion) {
+    private List<PublishedDelta> deltasSince(StateVersion nodeVersion) {
         if (nodeVersion.epoch() != netmap().epoch()) {
             return List.of();
         }
@@ -159,9 +190,11 @@ public final class PublishedNetmap {
         if (!revision.isBefore(netmap().revision())) {
             return Optional.of(digest());
         }
-        PublishedDelta next =
-                nextDelta(new StateVersion(netmap().epoch(), new Revision(Math.max(0, revision.number() - 1))));
-        return next != null && next.revision().equals(revision) ? Optional.of(next.digest()) : Optional.empty();
+        StateVersion before = new StateVersion(netmap().epoch(), new Revision(Math.max(0, revision.number() - 1)));
+        return deltasSince(before).stream()
+                .findFirst()
+                .filter(next -> next.revision().equals(revision))
+                .map(next -> next.content().digest());
     }
 
     @Override

@@ -26,8 +26,15 @@ import tools.jackson.core.type.TypeReference;
  * matter. Thread-safe.
  */
 public final class NodePresenceTracker {
-    /** How often a node signals that it is alive. It sends a heartbeat or an acknowledgment on its netmap stream. */
+    /** How often a node sends a heartbeat, unless it is idle. */
     public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(5);
+
+    /**
+     * How often a manager probes the netmap stream of an idle node. If that manager fails before it has shared a
+     * result, the node must reach another one within {@link #OFFLINE_AFTER} of the probe before, so two intervals and a
+     * reconnect have to fit into that time.
+     */
+    public static final Duration PROBE_INTERVAL = Duration.ofSeconds(6);
 
     /**
      * The heartbeat interval of an idle node, whose manager probes its netmap stream instead. A second manager gets a

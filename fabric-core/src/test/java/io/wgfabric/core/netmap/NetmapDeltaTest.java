@@ -147,7 +147,7 @@ class NetmapDeltaTest {
                 manager.poll(random, node.netmap().revision());
                 PublishedNetmap published = manager.published;
                 while (node.stateVersion().isBefore(published.stateVersion())) {
-                    PublishedNetmap.PublishedDelta delta = published.nextDelta(node.stateVersion());
+                    PublishedNetmap.PublishedDelta delta = published.deltaSince(node.stateVersion());
                     try {
                         if (delta == null) {
                             throw new MissedNetmapDeltaException("the manager has no delta for this revision");

@@ -32,10 +32,10 @@ class PublishedNetmapTest {
         assertEquals(first.signed().base(), second.signed().base());
         assertEquals(1, second.signed().deltas().size());
         assertEquals(new Revision(2), second.stateVersion().revision());
-        assertNull(first.nextDelta(stateVersion(1)));
+        assertNull(first.deltaSince(stateVersion(1)));
         assertEquals(
                 new Revision(2),
-                Objects.requireNonNull(second.nextDelta(stateVersion(1))).revision());
+                Objects.requireNonNull(second.deltaSince(stateVersion(1))).revision());
     }
 
     @Test
@@ -76,11 +76,11 @@ class PublishedNetmapTest {
         assertEquals(0, published.signed().deltas().size());
         assertEquals(
                 new Revision(revision),
-                Objects.requireNonNull(published.nextDelta(stateVersion(revision - 1)))
+                Objects.requireNonNull(published.deltaSince(stateVersion(revision - 1)))
                         .revision());
-        assertNull(published.nextDelta(stateVersion(1)), "a node that is too far behind must get no delta");
+        assertNull(published.deltaSince(stateVersion(1)), "a node that is too far behind must get no delta");
         assertNull(
-                published.nextDelta(new StateVersion(2, new Revision(revision - 1))),
+                published.deltaSince(new StateVersion(2, new Revision(revision - 1))),
                 "a node in another epoch must get no delta");
     }
 
@@ -92,7 +92,7 @@ class PublishedNetmapTest {
         PublishedNetmap restarted = published.next(mesh(3, 12), second);
 
         assertEquals(0, restarted.signed().deltas().size());
-        assertNull(restarted.nextDelta(stateVersion(2)));
+        assertNull(restarted.deltaSince(stateVersion(2)));
         assertNotEquals(published.signer().id(), restarted.signer().id());
     }
 
@@ -104,7 +104,7 @@ class PublishedNetmapTest {
 
         assertEquals(mesh(2, 11), TestNetmaps.verifier().verify(rebased.signed().base()));
         assertSame(rebased, rebased.rebase());
-        assertNotNull(rebased.nextDelta(stateVersion(1)));
+        assertNotNull(rebased.deltaSince(stateVersion(1)));
     }
 
     @Test

@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,7 @@ public final class Relay implements AutoCloseable {
     private static final long SESSION_TIMEOUT_MILLIS = 3 * RelayClient.MAX_SESSION_AGE_MILLIS;
 
     private final Supplier<FabricStateView> state;
+    private final Consumer<NodeId> onContact;
     private final RelayAuthenticator authenticator;
     private final FairShareLimiter limiter;
     private final UdpEventLoop loop = new UdpEventLoop("fabric-relay");
@@ -80,6 +82,7 @@ public final class Relay implements AutoCloseable {
 
         boolean isActive;
         boolean isSpoke;
+        boolean wasContacted;
 
         Session(NodeId node) {
             this.node = node;
@@ -87,7 +90,10 @@ public final class Relay implements AutoCloseable {
         }
     }
 
-    public Relay(Supplier<FabricStateView> state, RelayKeyIssuer keys, long bytesPerSecond) {
+    /** @param onContact receives a node when another first sends to it after a change of the state; must not block */
+    public Relay(
+            Supplier<FabricStateView> state, RelayKeyIssuer keys, long bytesPerSecond, Consumer<NodeId> onContact) {
+        this.onContact = onContact;
         this.state = state;
         authenticator = new RelayAuthenticator(keys);
         limiter = new FairShareLimiter(bytesPerSecond);
@@ -193,6 +199,10 @@ public final class Relay implements AutoCloseable {
         if (destination == null || downlink == null || !mayConnect(source, destination)) {
             return false;
         }
+        if (!destination.wasContacted && source.bits != destination.bits) {
+            destination.wasContacted = true;
+            onContact.accept(destination.node);
+        }
         if (limiter.tryAcquire(source.account, frame.readableBytes(), UdpEventLoop.nowMillis())
                 && downlink.send(RelayFrame.slot(frame), source.bits, RelayFrame.payload(frame))) {
             forwardedBytes.add(frame.readableBytes());
@@ -214,6 +224,7 @@ public final class Relay implements AutoCloseable {
     private static boolean check(Session session, FabricStateView view) {
         if (!view.revision().equals(session.checked)) {
             session.checked = view.revision();
+            session.wasContacted = false;
             session.isActive = isActive(view, session.node);
             session.isSpoke = HubAndSpokeNetmapFactory.isSpoke(view, session.node);
         }

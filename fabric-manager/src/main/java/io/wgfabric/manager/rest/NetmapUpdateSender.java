@@ -3,6 +3,7 @@ package io.wgfabric.manager.rest;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
@@ -15,6 +16,7 @@ import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.core.wire.ProbeMessages.ProbeInstruction;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
 import io.wgfabric.manager.rest.watch.FairConnectionLimiter;
+import io.wgfabric.manager.rest.watch.IdleNodeUpdateScheduler;
 import io.wgfabric.manager.rest.watch.NetmapStream;
 import io.wgfabric.manager.rest.watch.NetmapStreamKeepalive;
 import io.wgfabric.manager.rest.watch.NetmapUpdate;
@@ -30,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -91,7 +94,9 @@ public final class NetmapUpdateSender implements AutoCloseable {
     private final Fabric.Subscription subscription;
     private final long stallNanos;
 
-    // The next five fields are confined to the publisher thread.
+    // The next seven fields are confined to the publisher thread.
+    private final IdleNodeUpdateScheduler idleNodes = new IdleNodeUpdateScheduler();
+    private @Nullable Future<?> deferredBroadcast;
     private @Nullable NetmapUpdate latest;
     private @Nullable NetmapUpdate lastBroadcast;
     private long publishedNanos = System.nanoTime() - MIN_BATCH_DELAY.toNanos();
@@ -278,11 +283,72 @@ public final class NetmapUpdateSender implements AutoCloseable {
             return;
         }
         // The same instance means that nothing visible to nodes has changed, including membership.
-        boolean changed = current != lastBroadcast;
-        lastBroadcast = current;
-        for (NetmapStream stream : changed ? streams : pendingStreams) {
-            send(view, stream, current);
+        if (current == lastBroadcast) {
+            pendingStreams.forEach(stream -> send(view, stream, current));
+        } else {
+            broadcast(view, current);
         }
+    }
+
+    /** Sends an update to all nodes, except the idle ones for which it can wait. */
+    private void broadcast(FabricStateView view, NetmapUpdate update) {
+        lastBroadcast = update;
+        long now = System.nanoTime();
+        IdleNodeUpdateScheduler.Deferral deferral =
+                idleNodes.defer(update.published(), now).orElse(null);
+        for (NetmapStream stream : streams) {
+            if (deferral == null || deferral.changed().contains(stream.node()) || !isIdle(view, stream)) {
+                send(view, stream, update);
+            }
+        }
+        if (deferredBroadcast != null) {
+            deferredBroadcast.cancel(false);
+        }
+        deferredBroadcast = deferral == null
+                ? null
+                : publisher.schedule(
+                        () -> onPublisher(this::publishDeferred), deferral.untilNanos() - now, TimeUnit.NANOSECONDS);
+    }
+
+    private void publishDeferred() {
+        FabricStateView view = context.fabric().view();
+        NetmapUpdate current = latestAt(view, latestClientVersion(view));
+        if (current != null) {
+            broadcast(view, current);
+        }
+    }
+
+    /** Returns whether a node has no traffic. Managers, hubs, routers and spokes never count as idle. */
+    private boolean isIdle(FabricStateView view, NetmapStream stream) {
+        return stream.lastUpdate() != null
+                && !HubAndSpokeNetmapFactory.isSpoke(view, stream.node())
+                && view.node(stream.node())
+                        .filter(NetmapUpdateSender::isActivePlainPeer)
+                        .isPresent()
+                && context.presence()
+                        .last(stream.node())
+                        .filter(last -> last.heartbeat().hasOnlyIdlePairs())
+                        .isPresent();
+    }
+
+    private static boolean isActivePlainPeer(Node node) {
+        return node.isActive()
+                && node.role() == NodeRole.PEER
+                && !Boolean.TRUE.equals(node.routing().hub())
+                && node.routing().approved().isEmpty();
+    }
+
+    /** Sends a node any update that waits for it, because a peer that it may not know yet is contacting it. */
+    void sendDeferred(NodeId node) {
+        onPublisher(() -> {
+            FabricStateView view = context.fabric().view();
+            for (NetmapStream stream : limiter.ownedBy(node.text())) {
+                NetmapUpdate current = latestAt(view, stream.position().version());
+                if (current != null) {
+                    send(view, stream, current);
+                }
+            }
+        });
     }
 
     /**

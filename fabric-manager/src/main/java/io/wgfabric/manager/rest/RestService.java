@@ -93,7 +93,8 @@ public final class RestService implements RequestHandler, AutoCloseable {
         auth = new AuthFilter(
                 context.fabric(), trust, context.refusals(), anonymousLimiter, sessions, oidc, context.clock());
         broadcaster = new NetmapUpdateSender(context, stallTimeout, maxStreams);
-        relay = new Relay(context.fabric()::view, context.relayKeys(), Relay.DEFAULT_BYTES_PER_SECOND);
+        relay = new Relay(
+                context.fabric()::view, context.relayKeys(), Relay.DEFAULT_BYTES_PER_SECOND, broadcaster::sendDeferred);
         metrics = new ManagerMetrics(context, broadcaster::size, relay);
         routes = new RestRouteTable(
                 context, auth, sessions, oidc, metrics, broadcaster, new RelayResource(relay, context.relayKeys()));

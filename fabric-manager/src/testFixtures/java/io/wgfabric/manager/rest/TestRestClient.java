@@ -37,6 +37,11 @@ final class TestRestClient {
     }
 
     TestResponse send(String method, String path, Object body) throws IOException, InterruptedException {
+        if (body instanceof byte[] bytes) {
+            return execute(request(path)
+                    .method(method, BodyPublishers.ofByteArray(bytes))
+                    .build());
+        }
         String text = body instanceof String string ? string : Json.mapper().writeValueAsString(body);
         return execute(
                 request(path).method(method, BodyPublishers.ofString(text)).build());

@@ -5,10 +5,15 @@ import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.wgfabric.agent.relay.RelayFrame;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
@@ -17,6 +22,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.Netmap;
@@ -47,6 +53,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.NullNode;
 
@@ -124,6 +132,22 @@ class NetmapStreamResourceTest {
             return Objects.requireNonNull(current).netmap();
         }
 
+        /** Reads until the netmap lists a node. Returns the number of keepalives since the previous netmap. */
+        int pingsUntil(NodeId node) {
+            int pings = 0;
+            while (true) {
+                JsonNode line = next();
+                assertFalse(line.isNull(), "the stream has ended");
+                if (line.has("ping")) {
+                    pings++;
+                } else if (Objects.requireNonNull(current).netmap().member(node).isPresent()) {
+                    return pings;
+                } else {
+                    pings = 0;
+                }
+            }
+        }
+
         @Override
         public void close() throws IOException {
             reader.close();
@@ -162,6 +186,40 @@ class NetmapStreamResourceTest {
             NodeId late = manager.join("late").id();
 
             assertTrue(watch.nextNetmap().member(late).isPresent());
+        }
+    }
+
+    @ParameterizedTest
+    @Tag("integration")
+    @ValueSource(booleans = {false, true})
+    void idleNodeLearnsOfASecondJoinLaterOrWhenContacted(boolean contacted) throws Exception {
+        TestManager.JoinedNode idle = manager.join("idle");
+        TestManager.JoinedNode active = manager.join("active");
+        addPeers(100);
+        var heartbeat =
+                new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, List.of());
+        assertStatus(200, manager.clientFor(idle).send("POST", "/v1/heartbeat?onDemand=true", heartbeat));
+        try (NetmapStreamReader idleWatch = new NetmapStreamReader(manager.clientFor(idle));
+                NetmapStreamReader activeWatch = new NetmapStreamReader(manager.clientFor(active));
+                InputStream frames = manager.clientFor(idle).openStream(RelayFrame.HTTP_PATH)) {
+            assertNotNull(frames);
+            // Once the idle node has this join, a full wait begins.
+            NodeId first = manager.join("first").id();
+            idleWatch.pingsUntil(first);
+            activeWatch.pingsUntil(first);
+            TestManager.JoinedNode second = manager.join("second");
+
+            assertTrue(activeWatch.pingsUntil(second.id()) < 3, "a node that may have traffic must not wait");
+            if (contacted) {
+                ByteBuf frame = Unpooled.buffer();
+                RelayFrame.writeDelimited(
+                        frame, InterfaceSlot.MAIN, RelayFrame.bits(idle.id()), Unpooled.wrappedBuffer(new byte[1]));
+                assertStatus(
+                        204, manager.clientFor(second).send("POST", RelayFrame.HTTP_PATH, ByteBufUtil.getBytes(frame)));
+            }
+
+            // Keepalives are about 2 s apart, and an update waits for 10 s.
+            assertEquals(contacted, idleWatch.pingsUntil(second.id()) < 3);
         }
     }
 
@@ -214,7 +272,7 @@ class NetmapStreamResourceTest {
         StateVersion version = manager.view().stateVersion();
         addPeers(1);
         PublishedNetmap latest = manager.context.netmaps().at(manager.view()).orElseThrow();
-        assertEquals(1, latest.deltasSince(version).size());
+        assertNotNull(latest.deltaSince(version));
     }
 
     @Test

@@ -207,7 +207,7 @@ public final class NetmapStream {
      */
     public void keepAlive(Revision revision, long now, Consumer<Duration> onAlive) {
         boolean probing = prober.tick(now, onAlive);
-        Duration silence = prober.isQuiet(now) ? NodePresenceTracker.HEARTBEAT_INTERVAL : PING_INTERVAL;
+        Duration silence = prober.isQuiet(now) ? NodePresenceTracker.PROBE_INTERVAL : PING_INTERVAL;
         synchronized (this) {
             if (writing || (!probing && now - progressNanos < announcedSilence.toNanos())) {
                 return;

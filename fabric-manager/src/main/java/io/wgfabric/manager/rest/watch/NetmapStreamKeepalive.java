@@ -17,7 +17,7 @@ public final class NetmapStreamKeepalive {
     static final Duration LEASE =
             NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.plus(NodePresenceTracker.HEARTBEAT_INTERVAL);
 
-    private static final long INTERVAL_NANOS = NodePresenceTracker.HEARTBEAT_INTERVAL.toNanos();
+    private static final long INTERVAL_NANOS = NodePresenceTracker.PROBE_INTERVAL.toNanos();
 
     private final Supplier<BooleanSupplier> sendProbe;
 

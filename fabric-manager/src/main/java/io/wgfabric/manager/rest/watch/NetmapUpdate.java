@@ -1,13 +1,11 @@
 package io.wgfabric.manager.rest.watch;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.core.netmap.SignedNetmap;
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
@@ -33,17 +31,11 @@ public final class NetmapUpdate {
     @SuppressWarnings("ArrayRecordComponent")
     record EncodedUpdate(byte[] bytes, WatchPosition position) {}
 
-    /** The netmap deltas since a given revision, as one byte array. This allows a single write. */
-    @SuppressWarnings("ArrayRecordComponent")
-    private record ConcatenatedDeltas(Revision previous, byte[] bytes) {}
-
     /** A stream message that contains a full netmap and the deltas that follow it. */
     private record FullNetmapMessage(String netmap, List<String> deltas) {}
 
     private final PublishedNetmap published;
     private volatile @Nullable EncodedUpdate full;
-
-    private volatile @Nullable ConcatenatedDeltas joined;
 
     public NetmapUpdate(PublishedNetmap published) {
         this.published = published;
@@ -64,7 +56,7 @@ public final class NetmapUpdate {
     }
 
     /**
-     * Encodes the netmap update that a node needs. This is the missed deltas if they are available, and otherwise the
+     * Encodes the netmap update that a node needs. This is a delta if the missed changes are available, and otherwise the
      * full netmap. Returns null if the node is up to date or ahead of this manager.
      */
     @Nullable EncodedUpdate encodeAfter(WatchPosition position) {
@@ -73,26 +65,10 @@ public final class NetmapUpdate {
         if (latest.isBefore(position.version()) || (sameSigner && latest.equals(position.version()))) {
             return null;
         }
-        List<PublishedNetmap.PublishedDelta> missed =
-                sameSigner ? published.deltasSince(position.version()) : List.of();
-        return missed.isEmpty()
+        PublishedNetmap.PublishedDelta missed = sameSigner ? published.deltaSince(position.version()) : null;
+        return missed == null
                 ? encodeFull()
-                : new EncodedUpdate(join(missed), new WatchPosition(latest, position.signer()));
-    }
-
-    private byte[] join(List<PublishedNetmap.PublishedDelta> missed) {
-        PublishedNetmap.PublishedDelta first = missed.get(0);
-        if (missed.size() == 1) {
-            return first.line();
-        }
-        ConcatenatedDeltas cached = joined;
-        if (cached == null || !cached.previous().equals(first.previous())) {
-            ByteArrayOutputStream buffer = new ByteArrayOutputStream();
-            missed.forEach(delta -> buffer.writeBytes(delta.line()));
-            cached = new ConcatenatedDeltas(first.previous(), buffer.toByteArray());
-            joined = cached;
-        }
-        return cached.bytes();
+                : new EncodedUpdate(missed.line(), new WatchPosition(latest, position.signer()));
     }
 
     private EncodedUpdate encodeFull() {

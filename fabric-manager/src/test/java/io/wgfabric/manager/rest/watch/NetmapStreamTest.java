@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 /** Tests a netmap update stream on a single thread, with a fake client that reads only when told to. */
 class NetmapStreamTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
-    private static final NetmapSigner SIGNER = signer();
+    static final NetmapSigner SIGNER = signer();
 
     private final Deque<Consumer<@Nullable Throwable>> writes = new ArrayDeque<>();
     private final List<String> received = new ArrayList<>();
@@ -113,14 +113,11 @@ class NetmapStreamTest {
         stream.publish(new NetmapUpdate(history.get(2)));
         stream.publish(new NetmapUpdate(history.get(3)));
         assertEquals(1, writes.size(), "only one write may be in progress");
-        PublishedNetmap latest = history.get(3);
-        StateVersion second = new StateVersion(1, new Revision(2));
-        boolean deltasRetained = latest.nextDelta(second) != null;
 
         drain();
 
         assertTrue(received.get(0).startsWith("{\"signature\""));
-        assertEquals(deltasRetained ? 3 : 2, received.size());
+        assertEquals(2, received.size());
         assertEquals(new StateVersion(1, new Revision(4)), stream.position().version());
         assertFalse(stream.isStalled(0));
     }
@@ -155,14 +152,14 @@ class NetmapStreamTest {
     }
 
     @Test
-    void missedDeltasAreJoinedAndShared() {
+    void missedDeltasAreCombinedAndShared() {
         List<PublishedNetmap> history = history(3);
         NetmapUpdate latest = new NetmapUpdate(history.get(3));
         NetmapUpdate.EncodedUpdate missed = latest.encodeAfter(position(2));
 
         assertSame(bytes(missed), bytes(latest.encodeAfter(position(2))));
         assertEquals(
-                2, new String(bytes(missed), StandardCharsets.UTF_8).lines().count());
+                1, new String(bytes(missed), StandardCharsets.UTF_8).lines().count());
         assertEquals(position(4), Objects.requireNonNull(missed).position());
     }
 
@@ -234,7 +231,7 @@ class NetmapStreamTest {
             keepAlive(stream, 1, 0);
             drain();
         }
-        assertEquals(List.of("{\"ping\":1}", "{\"ping\":1,\"next\":5}"), received);
+        assertEquals(List.of("{\"ping\":1}", "{\"ping\":1,\"next\":6}"), received);
     }
 
     @Test
@@ -244,10 +241,10 @@ class NetmapStreamTest {
         keepAlive(stream, 1, 0);
         drain();
         assertFalse(stream.prober().onHeartbeat(false, false, System.nanoTime()));
-        keepAlive(stream, 2, 5);
+        keepAlive(stream, 2, 6);
         drain();
         keepAlive(stream, 3, 2);
-        assertEquals(List.of("{\"ping\":1,\"next\":5}", "{\"ping\":2}", "{\"ping\":3}"), received);
+        assertEquals(List.of("{\"ping\":1,\"next\":6}", "{\"ping\":2}", "{\"ping\":3}"), received);
     }
 
     @Test
