@@ -3,6 +3,7 @@ package io.wgfabric.core.replica;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.state.model.FabricState;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that this replica has applied different commands than the other members. Each member broadcasts its
@@ -60,11 +62,14 @@ final class DivergenceDetector {
 
     private record Broadcast(List<HistoryFingerprint> fingerprints, Set<String> recipients) {}
 
+    private record Input(Revision revision, Collection<String> voters, Set<String> connected) {}
+
     private final Consumer<byte[]> network;
     private final Map<String, List<HistoryFingerprint>> inbox = new ConcurrentHashMap<>();
     private final Map<String, Report> reports = new TreeMap<>();
     private final Map<String, Conflict> conflicts = new TreeMap<>();
     private Broadcast lastBroadcast = new Broadcast(List.of(), Set.of());
+    private @Nullable Input lastInput;
     private long lastBroadcastAt;
     private long checks;
 
@@ -87,6 +92,12 @@ final class DivergenceDetector {
     /** Compares the state with the latest reports, and broadcasts its fingerprints if the others need them. */
     Result check(FabricState state, RaftMemberStatus status) {
         checks++;
+        Input input = new Input(state.revision(), status.voters(), status.connected());
+        boolean unchanged = input.equals(lastInput) && inbox.isEmpty() && conflicts.isEmpty();
+        if (unchanged && checks - lastBroadcastAt < IDLE_RESEND_CHECKS) {
+            return new Result(Verdict.CONSISTENT, Map.of());
+        }
+        lastInput = input;
         collectReports(status);
         Map<String, Revision> confirmedAt = compareWithVoters(state, status);
         broadcastIfDue(state, status);

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.Certificates;
@@ -21,6 +22,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Renews a manager's own certificate. It does so when renewal is due or the active CA or the manager's names change,
@@ -34,6 +36,11 @@ final class ManagerCertificateRenewer {
     private final ManagerCredentials credentials;
     private final ClusterClock clock;
     private final ServerSettings settings;
+
+    /** What a renewal depends on, apart from the time. */
+    private record Input(StateVersion state, X509Certificate certificate, TrustBundle trustBundle) {}
+
+    private @Nullable Input upToDateFor;
 
     ManagerCertificateRenewer(
             IdentityStore store, ManagerCredentials credentials, ClusterClock clock, ServerSettings settings) {
@@ -68,11 +75,14 @@ final class ManagerCertificateRenewer {
     private X509Certificate withCurrentNames(
             X509Certificate certificate, Node self, FabricStateView view, ClusterKeyring keyring) {
         Set<SubjectAltName> names = ManagerHostNames.of(settings, self, view);
-        boolean sameCa =
-                keyring.ca().certificate().equals(credentials.trustBundle().activeCa());
-        return sameCa && !names.equals(SubjectAltName.allOf(certificate))
+        return canIssue(keyring) && !names.equals(SubjectAltName.allOf(certificate))
                 ? keyring.ca().reissueFor(certificate, names)
                 : certificate;
+    }
+
+    /** Returns false while the key of the active CA cannot be decrypted yet. */
+    private boolean canIssue(ClusterKeyring keyring) {
+        return keyring.ca().certificate().equals(credentials.trustBundle().activeCa());
     }
 
     /** Returns the version number (generation) of the CA that issued this manager's certificate. */
@@ -85,6 +95,10 @@ final class ManagerCertificateRenewer {
      * certificate.
      */
     void renewIfNeeded(FabricStateView view, ClusterKeyring keyring) {
+        Input input = new Input(view.stateVersion(), credentials.certificate(), keyring.trustBundle());
+        if (input.equals(upToDateFor) && !isDue(input.certificate())) {
+            return;
+        }
         try {
             credentials.updateTrustBundle(view);
             if (!credentials.trustBundle().equals(store.trustBundle())) {
@@ -100,6 +114,7 @@ final class ManagerCertificateRenewer {
             X509Certificate valid =
                     due ? CertificateIssuer.issue(keyring, self.get(), current.getPublicKey(), clock) : current;
             X509Certificate renewed = withCurrentNames(valid, self.get(), view, keyring);
+            upToDateFor = renewed.equals(current) && canIssue(keyring) ? input : null;
             if (renewed.equals(current) || credentials.trustBundle().generationOf(renewed) == 0) {
                 return;
             }

@@ -76,6 +76,7 @@ public final class RaftConnectionManager implements AutoCloseable {
     private final CompletableFuture<@Nullable Void> initialDiscovery = new CompletableFuture<>();
     private volatile boolean closed;
     private long lastTick;
+    private long nextDialCheckAt = Long.MIN_VALUE;
 
     /** Creates a connection manager. It disconnects a member after {@code keepaliveTimeout} ms without a reply. */
     public RaftConnectionManager(
@@ -168,9 +169,20 @@ public final class RaftConnectionManager implements AutoCloseable {
         if (!initialDiscovery.isDone() && resolver.allMatch(target -> target.responded || isConnected(target))) {
             initialDiscovery.complete(null);
         }
+        if (now >= nextDialCheckAt) {
+            dialMissingMembers(now);
+        }
+    }
+
+    /** While all members are connected, checks only as often as their addresses are refreshed. */
+    private void dialMissingMembers(long now) {
+        nextDialCheckAt = established.isEmpty() ? now : now + RESOLVE_INTERVAL_MILLIS;
         for (DialTarget target : resolver.targets()) {
-            if (!target.dialing && now >= target.nextDialAt && !isConnected(target)) {
-                dial(target);
+            if (!isConnected(target)) {
+                nextDialCheckAt = now;
+                if (!target.dialing && now >= target.nextDialAt) {
+                    dial(target);
+                }
             }
         }
     }
@@ -351,6 +363,7 @@ public final class RaftConnectionManager implements AutoCloseable {
                 boolean validPort = port > 0 && port <= 0xffff;
                 if (host != null && validPort && !member.equals(self()) && authorizer.mayReplicate(member)) {
                     resolver.addGossiped(member, new InetSocketAddress(host, port));
+                    nextDialCheckAt = Long.MIN_VALUE;
                 }
             }
         }
@@ -380,6 +393,7 @@ public final class RaftConnectionManager implements AutoCloseable {
     }
 
     void onClosed(RaftMemberConnection connection) {
+        nextDialCheckAt = Long.MIN_VALUE;
         pendingHandshakes.remove(connection);
         DialTarget target = connection.dialTarget();
         RaftMemberHandshake remote = connection.handshake();
