@@ -7,6 +7,7 @@ import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.agent.system.DefaultNodeName;
 import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.system.SchedulingDelay;
 import io.wgfabric.agent.system.WireGuardPorts;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -169,6 +170,7 @@ abstract class AgentCommand implements Callable<Integer> {
         @Override
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
+            SchedulingDelay.PROCESS.recordStartup();
             NodeName nodeName = new NodeName(name == null ? DefaultNodeName.toNodeName("peer") : name);
             return userspaceOptions.isEnabled() ? joinInUserspace(nodeName) : joinWithInterface(nodeName);
         }
@@ -256,6 +258,7 @@ abstract class AgentCommand implements Callable<Integer> {
         @Override
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
+            SchedulingDelay.PROCESS.recordStartup();
             LocalNodeStore store = nodeOptions.store();
             IdentityStore.Identity identity = store.identity();
             if (identity.runsInUserspace()) {

@@ -1,7 +1,11 @@
 package io.wgfabric.agent.system;
 
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 
@@ -26,6 +30,9 @@ public final class SchedulingDelay {
     /** The median of this many delays counts, so that one pause changes nothing. */
     private static final int WINDOW = 9;
 
+    /** Starts with the nanoseconds that the thread has run, and that it has waited to run; see proc(5). */
+    private static final String THREAD_STATISTICS = "/proc/thread-self/schedstat";
+
     private final long[] delays = new long[WINDOW];
     private int next;
     private boolean logged;
@@ -49,7 +56,32 @@ public final class SchedulingDelay {
                     median);
             logged = true;
         }
-        multiplier = starved ? Math.min(median / NORMAL_MILLIS, MAX_MULTIPLIER) : 1;
+        multiplier = starved ? multiplierFor(median) : 1;
+    }
+
+    private static long multiplierFor(long lateMillis) {
+        return Math.min(lateMillis / NORMAL_MILLIS, MAX_MULTIPLIER);
+    }
+
+    /**
+     * Replaces the history by how long the calling thread has waited for a CPU so far, if that shows starvation. A
+     * program calls this from its main thread while it starts, before any timer has fired. Does nothing except on Linux.
+     */
+    public void recordStartup() {
+        try (InputStream in = new FileInputStream(THREAD_STATISTICS)) {
+            String[] fields = new String(in.readAllBytes(), StandardCharsets.US_ASCII).split(" ", -1);
+            recordStartup(Long.parseLong(fields[0]), Long.parseLong(fields[1]));
+        } catch (IOException | RuntimeException e) {
+            LOGGER.log(Level.DEBUG, "Cannot read {0}: {1}", THREAD_STATISTICS, e);
+        }
+    }
+
+    synchronized void recordStartup(long runningNanos, long waitingNanos) {
+        long lateMillis = NORMAL_MILLIS * waitingNanos / Math.max(1, runningNanos);
+        if (lateMillis >= STARVED_MILLIS) {
+            Arrays.fill(delays, lateMillis);
+            multiplier = multiplierFor(lateMillis);
+        }
     }
 
     public boolean isStarved() {

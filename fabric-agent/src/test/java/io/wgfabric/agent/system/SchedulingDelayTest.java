@@ -19,6 +19,15 @@ class SchedulingDelayTest {
     }
 
     @Test
+    void extendsTimeoutsFromTheStartIfTheMainThreadHadToWait() {
+        delay.recordStartup(100, 250);
+        assertEquals(1_000, timeoutAfter());
+        delay.recordStartup(100, 600);
+        assertEquals(6_000, timeoutAfter(0, 0, 0, 0));
+        assertEquals(1_000, timeoutAfter(0));
+    }
+
+    @Test
     void extendsTimeoutsWithinBoundsUntilTimersArePunctualAgain() {
         assertEquals(1_000, timeoutAfter(30, 30, 30, 30, 30));
         assertEquals(8_000, timeoutAfter(900, 900, 900, 900, 900));
