@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  * attention. A full pass runs after a change that other peers depend on, or when the system reports an external change.
  *
  * <p>A resync runs every {@link ReconcileScheduler#RESYNC_INTERVAL} regardless. It is a full pass if there is traffic, a
- * connection or a changed setting. An idle node only reads its counters, and runs a full pass every five minutes.
+ * connection or a changed setting. An idle node only reads its counters, does so less often, and runs a full pass every half hour.
  *
  * <p>Confined to the reconcile thread, except for {@link #requestFullPass}. Times are monotonic nanoseconds.
  */
 final class ChangedPeerTracker {
-    private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofMinutes(5);
+    private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofMinutes(30);
 
     private final AtomicBoolean fullPassRequested = new AtomicBoolean();
     private final Supplier<Optional<ActivityCounters>> counterSource;
@@ -41,6 +41,7 @@ final class ChangedPeerTracker {
 
     private Optional<ActivityCounters> baseline = Optional.empty();
 
+    private boolean idle;
     private long lastFullPassNanos;
     private long lastResyncNanos;
 
@@ -84,17 +85,29 @@ final class ChangedPeerTracker {
         Netmap before = converged;
         converged = null;
         boolean resync = untilResync(now).isZero();
-        boolean fullPass = fullPassRequested.getAndSet(false) || (resync && !(pathsIdle && isIdle(now)));
+        boolean idleResync = resync && pathsIdle && hasSameCounters(now);
+        boolean fullPass = fullPassRequested.getAndSet(false) || (resync && !idleResync);
         PeerSubset subset = fullPass || before == null ? null : subset(before, current, self, new HashSet<>(unsettled));
         if (subset == null) {
             lastFullPassNanos = now;
             baseline = counterSource.get();
         }
+        idle = idleResync && subset != null && subset.idle();
         lastResyncNanos = resync || subset == null ? now : lastResyncNanos;
         return subset;
     }
 
-    private boolean isIdle(long now) {
+    /** Returns whether the last pass was a resync that found nothing to do. */
+    boolean isIdle() {
+        return idle && converged != null;
+    }
+
+    /** Returns whether the host's settings have changed since the last full pass. */
+    boolean hasOtherSettings(long settingsVersion) {
+        return baseline.isEmpty() || baseline.get().settingsVersion() != settingsVersion;
+    }
+
+    private boolean hasSameCounters(long now) {
         return now - lastFullPassNanos < MAX_FULL_PASS_INTERVAL.toNanos()
                 && baseline.isPresent()
                 && baseline.equals(counterSource.get());

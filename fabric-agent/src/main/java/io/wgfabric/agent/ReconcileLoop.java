@@ -131,13 +131,16 @@ final class ReconcileLoop {
         this.routing = routing;
         this.scheduler = scheduler;
         this.clock = clock;
-        scope = new ChangedPeerTracker(() -> tunnel.counters()
-                .map(packets -> new ChangedPeerTracker.ActivityCounters(
-                        packets, store.hostSettings().settingsVersion() + DnsConfigurator.resolverVersion())));
+        scope = new ChangedPeerTracker(() ->
+                tunnel.counters().map(packets -> new ChangedPeerTracker.ActivityCounters(packets, settingsVersion())));
         importedServer = new ImportedServerDetector(identity.interfaceName());
         this.coordinator = coordinator;
         paths = coordinator.selector();
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
+    }
+
+    private long settingsVersion() {
+        return store.hostSettings().settingsVersion() + DnsConfigurator.resolverVersion();
     }
 
     void watchForChanges() {
@@ -184,13 +187,18 @@ final class ReconcileLoop {
         scheduler.startPass();
         CompletableFuture<@Nullable Void> pass = nextPass;
         nextPass = new CompletableFuture<>();
+        long hostsFileVersion = DnsConfigurator.hostsFileVersion();
         Duration delay = reconcile();
         pass.complete(null);
         healthFile.ifPresent(file -> file.write(trafficProblem()));
         Member self = receiver.self();
         boolean isGateway = self != null && self.isGateway();
-        scheduler.await(
+        boolean triggered = scheduler.await(
                 isGateway ? ReconcileScheduler.min(delay, NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL) : delay);
+        if (!triggered && scope.isIdle()) {
+            scheduler.awaitWhileIdle(() -> scope.hasOtherSettings(settingsVersion())
+                    || DnsConfigurator.hostsFileVersion() != hostsFileVersion);
+        }
     }
 
     /** Runs one reconcile pass and returns the delay before the next one. A failure is logged and retried. */
@@ -344,7 +352,8 @@ final class ReconcileLoop {
         int mtu = MtuCalculator.mtu(netmap.mtu(), self.endpoints());
         var context = new DesiredTunnelStateFactory.LocalContext(
                 paths.selected(), paths.hub(), mtu, excluded, exit, pskCache::get);
-        return networks.restrictToSupported(DesiredTunnelStateFactory.of(netmap, self, rotator.keys(), context));
+        DesiredWireGuardState desired = DesiredTunnelStateFactory.of(netmap, self, rotator.keys(), context);
+        return pass.isFull() ? networks.restrictToSupported(desired) : networks.restrictAsBefore(desired);
     }
 
     /**

@@ -137,8 +137,9 @@ final class StatusReporter {
     void start() {
         paths.onRelayChange(() -> executor.execute(this::publishEndpoints));
         long period = NodePresenceTracker.HEARTBEAT_INTERVAL.toMillis();
+        Report periodic = () -> runHeartbeat(true);
         ScheduledFuture<?> unused =
-                executor.scheduleWithFixedDelay(() -> runHeartbeat(true), 0, period, TimeUnit.MILLISECONDS);
+                executor.scheduleWithFixedDelay(() -> attempt(periodic), 0, period, TimeUnit.MILLISECONDS);
     }
 
     /** Handles a new connection to a manager. Sends a heartbeat now if heartbeats are being skipped. */
@@ -188,8 +189,10 @@ final class StatusReporter {
         boolean newlyConverged = rotating && status.converged().isBefore(current.converged());
         StateVersion previous = status.applied();
         status = current;
-        if (newlyConverged || (gateway.isMissingKeys() && !previous.equals(current.applied()))) {
+        if (gateway.isMissingKeys() && !previous.equals(current.applied())) {
             executor.execute(this::heartbeatNow);
+        } else if (newlyConverged) {
+            executor.execute(() -> attempt(this::send));
         }
     }
 
@@ -220,46 +223,58 @@ final class StatusReporter {
     }
 
     private void heartbeatNow() {
-        runHeartbeat(false);
+        attempt(() -> runHeartbeat(false));
     }
 
     /** Renews the certificate if it is due, then sends a heartbeat. An idle node may skip a periodic one. */
-    private void runHeartbeat(boolean periodic) {
+    private void runHeartbeat(boolean periodic) throws IOException {
+        health.update(paths.lacksRelay(), status.stats().reports());
+        // On a starved host, tunnel reports wait for the next heartbeat that is needed anyway.
+        boolean pairsReported =
+                !reportPeers || SchedulingDelay.PROCESS.isStarved() || sampler.hasReported(reportablePairs(status));
+        Netmap netmap = receiver.netmap();
+        int clusterSize = netmap == null ? 0 : netmap.members().size();
+        boolean skip = periodic
+                && pairsReported
+                && suppressor.trySkip(receiver.currentStream(), clusterSize, this::stableStatus);
+        if ((!skip || suppressor.isHalfway() || renewer.isCaSwitchPending()) && renewer.renewIfDue()) {
+            receiver.reopen();
+        }
+        if (skip) {
+            lastContact = clock.instant();
+            if (suppressor.isHalfway()) {
+                endpoints.refreshUnderlay(netmap, true, false);
+            }
+            return;
+        }
+        boolean subnetsDue = suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD);
+        endpoints.refreshUnderlay(netmap, subnetsDue, suppressor.isPeriodStart(DIAGNOSTICS_PERIOD));
+        if (receiver.isQuarantined()) {
+            // Managers reject heartbeats from a quarantined node. The netmap stream reports its release.
+            return;
+        }
+        rotator.rotateIfKeysMissing(receiver.self());
+        boolean stunDue = suppressor.isPeriodEnd(DIAGNOSTICS_PERIOD);
+        send();
+        endpoints.publishIpv6State(receiver.netmap(), receiver.self());
+        publishEndpoints(stunDue);
+        if (gateway.isMissingKeys()) {
+            String path = "/v1/nodes/" + node + "/gateway-keys";
+            gateway.setKeys(client.call("GET", path, null, GatewayKeys.class, RESPONSE_TIMEOUT));
+        }
+    }
+
+    private interface Report {
+        void send() throws IOException;
+    }
+
+    /** Sends a report and handles its failure. */
+    private void attempt(Report report) {
         if (executor.isShutdown() || receiver.removalReason() != null) {
             return;
         }
         try {
-            health.update(paths.lacksRelay(), status.stats().reports());
-            // On a starved host, tunnel reports wait for the next heartbeat that is needed anyway.
-            boolean pairsReported =
-                    !reportPeers || SchedulingDelay.PROCESS.isStarved() || sampler.hasReported(reportablePairs(status));
-            boolean skip =
-                    periodic && pairsReported && suppressor.trySkip(receiver.currentStream(), this::stableStatus);
-            if ((!skip || suppressor.isHalfway() || renewer.isCaSwitchPending()) && renewer.renewIfDue()) {
-                receiver.reopen();
-            }
-            if (skip) {
-                lastContact = clock.instant();
-                if (suppressor.isHalfway()) {
-                    endpoints.refreshUnderlay(receiver.netmap(), true, false);
-                }
-                return;
-            }
-            boolean subnetsDue = suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD);
-            endpoints.refreshUnderlay(receiver.netmap(), subnetsDue, suppressor.isPeriodStart(DIAGNOSTICS_PERIOD));
-            if (receiver.isQuarantined()) {
-                // Managers reject heartbeats from a quarantined node. The netmap stream reports its release.
-                return;
-            }
-            rotator.rotateIfKeysMissing(receiver.self());
-            boolean stunDue = suppressor.isPeriodEnd(DIAGNOSTICS_PERIOD);
-            send();
-            endpoints.publishIpv6State(receiver.netmap(), receiver.self());
-            publishEndpoints(stunDue);
-            if (gateway.isMissingKeys()) {
-                String path = "/v1/nodes/" + node + "/gateway-keys";
-                gateway.setKeys(client.call("GET", path, null, GatewayKeys.class, RESPONSE_TIMEOUT));
-            }
+            report.send();
         } catch (ControlPlaneException e) {
             LOGGER.log(Level.DEBUG, "Failed to send a heartbeat: {0}", e.getMessage());
             warnIfUnreachable(e);
@@ -272,7 +287,7 @@ final class StatusReporter {
         } catch (RuntimeException | IOException e) {
             LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
         }
-        if (duty != null) {
+        if (duty != null && !receiver.isQuarantined()) {
             scheduleHeartbeat(NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL);
         }
     }

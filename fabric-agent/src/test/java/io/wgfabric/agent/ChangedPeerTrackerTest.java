@@ -244,10 +244,10 @@ class ChangedPeerTrackerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {10, 100, 1_000})
-    void idleMeshIsReadOnceInFiveMinutes(int size) {
+    void idleMeshIsReadOnceInHalfAnHour(int size) {
         Netmap netmap = idleMeshOf(size);
         int reads = 0;
-        for (int round = 1; round <= 60; round++) {
+        for (int round = 1; round <= 360; round++) {
             PeerSubset subset = resync(netmap);
             reads += subset == null || !subset.idle() ? 1 : 0;
         }

@@ -115,7 +115,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
 
     @Override
     public final ObservedWireGuardState read(Set<PublicKey> peers) {
-        return read(cache.get(), peers);
+        return read(cache.getUnlessChanged(), peers);
     }
 
     @Override

@@ -235,11 +235,18 @@ public final class UapiCodec implements WireGuardChange.PeerVisitor {
                 from = pos;
                 include = hexKeys.contains(ByteBuffer.wrap(response, pos + PEER.length, digits));
                 pos += PEER.length + digits - 1;
+            } else if (isDigit(response[pos + PEER.length - 1])) {
+                // The prefix contains no digit, so it cannot start at any position up to this one.
+                pos += PEER.length - 1;
             }
         }
         filtered.append(response, from, include ? response.length - from : 1);
         Arrays.fill(response, (byte) 0);
         return Objects.requireNonNull(filtered.drain());
+    }
+
+    private static boolean isDigit(byte character) {
+        return character >= '0' && character <= '9';
     }
 
     /**

@@ -5,11 +5,13 @@ import io.wgfabric.api.net.Endpoint;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
-import java.net.InetSocketAddress;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.xbill.DNS.DClass;
@@ -25,8 +27,11 @@ import org.xbill.DNS.Type;
  * Looks up short names in the host's DNS servers, bypassing the hosts file. A server that times out is not queried for
  * that domain again, so use one instance for one batch of names. Blocks; not thread-safe.
  */
-final class HostDnsProbe {
+final class HostDnsProbe implements AutoCloseable {
     private static final int TIMEOUT_MILLIS = 1_000;
+
+    /** The responses that are read for one query. The first may be a duplicate of the previous one. */
+    private static final int MAX_RESPONSES = 2;
 
     /** The result of a lookup. If the results for several domains differ, the last in this order applies. */
     enum Result {
@@ -41,6 +46,7 @@ final class HostDnsProbe {
 
     private final HostResolverConfig config;
     private final Set<Target> unresponsive = new HashSet<>();
+    private final Map<Endpoint, DatagramSocket> sockets = new HashMap<>();
 
     HostDnsProbe(HostResolverConfig config) {
         this.config = config;
@@ -89,26 +95,38 @@ final class HostDnsProbe {
                 }
             } catch (IOException e) {
                 unresponsive.add(target);
+                // A late response must not be taken for the next one.
+                Optional.ofNullable(sockets.remove(server)).ifPresent(DatagramSocket::close);
             }
         }
         return null;
     }
 
     /** Uses a plain socket, because the library's client would keep a polling thread in every agent. */
-    private static Message exchange(Endpoint server, Record question) throws IOException {
-        Message query = Message.newQuery(question);
-        try (DatagramSocket socket = new DatagramSocket()) {
+    private Message exchange(Endpoint server, Record question) throws IOException {
+        DatagramSocket socket = sockets.get(server);
+        if (socket == null) {
+            socket = new DatagramSocket();
+            sockets.put(server, socket);
             socket.setSoTimeout(TIMEOUT_MILLIS);
-            socket.connect(new InetSocketAddress(server.address().toInetAddress(), server.port()));
-            byte[] bytes = query.toWire();
-            socket.send(new DatagramPacket(bytes, bytes.length));
+            socket.connect(server.toSocketAddress());
+        }
+        Message query = Message.newQuery(question);
+        byte[] bytes = query.toWire();
+        socket.send(new DatagramPacket(bytes, bytes.length));
+        for (int attempt = 0; attempt < MAX_RESPONSES; attempt++) {
             DatagramPacket packet = new DatagramPacket(new byte[DnsServer.MAX_BYTES], DnsServer.MAX_BYTES);
             socket.receive(packet);
             Message response = new Message(Arrays.copyOf(packet.getData(), packet.getLength()));
-            if (response.getHeader().getID() != query.getHeader().getID()) {
-                throw new IOException("DNS response does not match the query");
+            if (response.getHeader().getID() == query.getHeader().getID()) {
+                return response;
             }
-            return response;
         }
+        throw new IOException("DNS response does not match the query");
+    }
+
+    @Override
+    public void close() {
+        sockets.values().forEach(DatagramSocket::close);
     }
 }

@@ -24,7 +24,10 @@ final class ShortNameChecker implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(ShortNameChecker.class.getName());
 
     /** One name is rechecked per interval, so that a node's load on the DNS servers is the same in any cluster. */
-    private static final long RECHECK_SECONDS = 10;
+    private static final long RECHECK_SECONDS = 60;
+
+    /** The interval while a lookup has failed, and the time for which {@link #check} caches a result. */
+    private static final long RETRY_SECONDS = 10;
 
     private static final long ON_DEMAND_TIMEOUT_SECONDS = 4;
     private static final int MAX_ON_DEMAND = 256;
@@ -46,6 +49,7 @@ final class ShortNameChecker implements AutoCloseable {
 
     private HostResolverConfig config;
     private Map<String, List<Address>> names = Map.of();
+    private long intervals;
     private boolean started;
     private boolean checkQueued;
 
@@ -77,8 +81,8 @@ final class ShortNameChecker implements AutoCloseable {
             executor.execute(this::checkNewNames);
             if (!started) {
                 started = true;
-                var unused = executor.scheduleWithFixedDelay(
-                        this::recheck, RECHECK_SECONDS, RECHECK_SECONDS, TimeUnit.SECONDS);
+                var unused =
+                        executor.scheduleWithFixedDelay(this::recheck, RETRY_SECONDS, RETRY_SECONDS, TimeUnit.SECONDS);
             }
         }
     }
@@ -93,14 +97,20 @@ final class ShortNameChecker implements AutoCloseable {
             return CompletableFuture.completedFuture(isAvailable(name));
         }
         if (!onDemand.containsKey(name) && onDemand.size() < MAX_ON_DEMAND && !executor.isShutdown()) {
-            HostDnsProbe probe = new HostDnsProbe(config);
+            HostResolverConfig used = config;
             onDemand.put(
                     name,
-                    CompletableFuture.supplyAsync(() -> probe.lookUp(name, List.of()), executor)
+                    CompletableFuture.supplyAsync(() -> lookUpOnce(used, name), executor)
                             .completeOnTimeout(Result.FAILED, ON_DEMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                             .thenApply(result -> result == Result.NOT_FOUND || result == Result.PRESUMED_NOT_FOUND));
         }
         return onDemand.getOrDefault(name, CompletableFuture.completedFuture(false));
+    }
+
+    private static Result lookUpOnce(HostResolverConfig config, String name) {
+        try (HostDnsProbe probe = new HostDnsProbe(config)) {
+            return probe.lookUp(name, List.of());
+        }
     }
 
     private void checkNewNames() {
@@ -119,6 +129,9 @@ final class ShortNameChecker implements AutoCloseable {
         List<String> batch;
         synchronized (this) {
             onDemand.clear();
+            if (++intervals % (RECHECK_SECONDS / RETRY_SECONDS) != 0 && !results.containsValue(Result.FAILED)) {
+                return;
+            }
             Stream<String> failed = results.entrySet().stream()
                     .filter(entry -> !isAnswer(entry.getValue()))
                     .map(Map.Entry::getKey);
@@ -140,14 +153,15 @@ final class ShortNameChecker implements AutoCloseable {
             used = config;
             addresses = names;
         }
-        HostDnsProbe probe = new HostDnsProbe(used);
         boolean changed = false;
-        for (String name : batch) {
-            Result result = probe.lookUp(name, addresses.getOrDefault(name, List.of()));
-            boolean updated = store(used, name, result);
-            changed |= updated;
-            if (executor.isShutdown() || (stopOnFailure && !isAnswer(result) && !updated)) {
-                break;
+        try (HostDnsProbe probe = new HostDnsProbe(used)) {
+            for (String name : batch) {
+                Result result = probe.lookUp(name, addresses.getOrDefault(name, List.of()));
+                boolean updated = store(used, name, result);
+                changed |= updated;
+                if (executor.isShutdown() || (stopOnFailure && !isAnswer(result) && !updated)) {
+                    break;
+                }
             }
         }
         if (changed) {

@@ -19,6 +19,12 @@ public final class IdleHeartbeatSuppressor {
     private static final long REPORT_PERIOD =
             NodePresenceTracker.REPORT_INTERVAL.dividedBy(NodePresenceTracker.HEARTBEAT_INTERVAL);
 
+    /**
+     * The cluster size from which a new netmap is reported one heartbeat later. Every node reports the same change, and
+     * the managers should deliver it to all of them first.
+     */
+    private static final int LARGE_CLUSTER = 50;
+
     /** The number of heartbeats so far, including skipped ones. */
     private int count;
 
@@ -34,20 +40,30 @@ public final class IdleHeartbeatSuppressor {
 
     private long stream;
 
+    /** Whether a heartbeat has been skipped although the node has a newer netmap. */
+    private boolean netmapReportDue;
+
     /**
      * Skips the next heartbeat if it is redundant. Returns whether it was skipped.
      *
      * @param openStream the number of the open watch stream, or 0 if there is none
-     * @param status supplies the heartbeat fields whose changes must be reported immediately
+     * @param clusterSize the number of members in the netmap
+     * @param status supplies the heartbeat fields whose changes must be reported
      */
-    public boolean trySkip(long openStream, Supplier<Heartbeat> status) {
+    public boolean trySkip(long openStream, int clusterSize, Supplier<Heartbeat> status) {
         if (lastStatus == null
                 || lastCopy == 0
                 || openStream != stream
                 || skipped + 1 >= idlePeriod
-                || count + 1 - lastCopy >= IDLE_PERIOD
-                || !lastStatus.equals(status.get())) {
+                || count + 1 - lastCopy >= IDLE_PERIOD) {
             return false;
+        }
+        Heartbeat current = status.get();
+        if (!lastStatus.equals(current)) {
+            if (netmapReportDue || clusterSize < LARGE_CLUSTER || !lastStatus.equalsIgnoringNetmap(current)) {
+                return false;
+            }
+            netmapReportDue = true;
         }
         count++;
         skipped++;
@@ -82,6 +98,7 @@ public final class IdleHeartbeatSuppressor {
     public void recordSent() {
         count++;
         skipped = 0;
+        netmapReportDue = false;
         lastStatus = null;
     }
 

@@ -34,6 +34,15 @@ public final class LinkStateCache {
 
     /** Returns the cached result of {@link Iproute2Client#query}, refreshing it if it may be stale. */
     public Map<String, Iproute2Client.LinkSnapshot> get() {
+        return get(MAX_AGE_NANOS);
+    }
+
+    /** Like {@link #get()}, but relies on the monitor however old the result is. */
+    public Map<String, Iproute2Client.LinkSnapshot> getUnlessChanged() {
+        return get(Long.MAX_VALUE);
+    }
+
+    private Map<String, Iproute2Client.LinkSnapshot> get(long maxAgeNanos) {
         reads = Math.min(reads + 1, READS_BEFORE_MONITORING);
         long generation = reads < READS_BEFORE_MONITORING ? LinkMonitor.UNAVAILABLE : monitor.generation();
         long now = System.nanoTime();
@@ -41,7 +50,7 @@ public final class LinkStateCache {
         if (entry == null
                 || generation == LinkMonitor.UNAVAILABLE
                 || entry.generation() != generation
-                || now - entry.readNanos() >= MAX_AGE_NANOS) {
+                || now - entry.readNanos() >= maxAgeNanos) {
             entry = new CacheEntry(iproute.query(names), generation, now);
             cached = entry;
         }

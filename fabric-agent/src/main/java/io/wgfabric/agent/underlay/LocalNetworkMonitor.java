@@ -27,7 +27,7 @@ public final class LocalNetworkMonitor {
     private final @Nullable String interfaceName;
     private volatile Set<Prefix> attached = Set.of();
     private volatile Set<Prefix> physicalNetworks = Set.of();
-    private boolean warnedAboutIpv6;
+    private boolean wasIpv6Disabled;
     private String lastLeak = "";
     private int cursor;
     private List<LocalSubnets.PoolOverlap> overlaps = List.of();
@@ -81,16 +81,21 @@ public final class LocalNetworkMonitor {
         return LocalSubnets.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackendFactory.allInterfaces(interfaceName));
     }
 
+    /** Like {@link #restrictToSupported}, but assumes that the host's setting has not changed since that call. */
+    public DesiredWireGuardState restrictAsBefore(DesiredWireGuardState desired) {
+        return wasIpv6Disabled ? desired.withoutIpv6() : desired;
+    }
+
     /** Removes IPv6 from the desired WireGuard state if this host has IPv6 disabled. */
     public DesiredWireGuardState restrictToSupported(DesiredWireGuardState desired) {
         boolean needsIpv6 = !desired.addresses().stream().allMatch(Address::isV4);
         boolean ipv6Disabled = needsIpv6 && interfaceName != null && isIpv6Disabled(interfaceName);
-        if (ipv6Disabled && !warnedAboutIpv6) {
+        if (ipv6Disabled && !wasIpv6Disabled) {
             String message = "IPv6 is disabled on this host (net.ipv6.conf.default.disable_ipv6);"
                     + " using only IPv4 on the overlay";
             LOGGER.log(Level.WARNING, message);
         }
-        warnedAboutIpv6 = ipv6Disabled;
+        wasIpv6Disabled = ipv6Disabled;
         return ipv6Disabled ? desired.withoutIpv6() : desired;
     }
 

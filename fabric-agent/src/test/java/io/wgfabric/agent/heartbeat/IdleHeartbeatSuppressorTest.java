@@ -21,7 +21,7 @@ class IdleHeartbeatSuppressorTest {
     private List<Integer> sent(int count, boolean idleAllowed, boolean quiet) {
         List<Integer> sent = new ArrayList<>();
         for (int beat = 1; beat <= count; beat++) {
-            if (!suppressor.trySkip(1, () -> heartbeat(1))) {
+            if (!suppressor.trySkip(1, 10, () -> heartbeat(1))) {
                 sent.add(suppressor.tryCopy() ? -beat : beat);
                 suppressor.recordSent();
                 if (idleAllowed) {
@@ -60,23 +60,34 @@ class IdleHeartbeatSuppressorTest {
     void statusChangeOrNewStreamEndsIdleMode() {
         assertEquals(List.of(1, 2, -3), sent(3, false, false));
         suppressor.enterIdle(1, heartbeat(1), false);
-        assertFalse(suppressor.trySkip(1, () -> heartbeat(2)));
-        assertFalse(suppressor.trySkip(0, () -> heartbeat(1)), "must not skip after the watch stream has closed");
+        assertFalse(suppressor.trySkip(1, 10, () -> heartbeat(2)));
+        assertFalse(suppressor.trySkip(0, 10, () -> heartbeat(1)), "must not skip after the watch stream has closed");
         assertFalse(
-                suppressor.trySkip(2, () -> heartbeat(1)),
+                suppressor.trySkip(2, 10, () -> heartbeat(1)),
                 "must not skip on a new stream, which may go to another manager");
-        assertTrue(suppressor.trySkip(1, () -> heartbeat(1)));
+        assertTrue(suppressor.trySkip(1, 10, () -> heartbeat(1)));
         suppressor.recordSent();
-        assertFalse(suppressor.trySkip(1, () -> heartbeat(1)), "must not skip if the last heartbeat got no response");
+        assertFalse(
+                suppressor.trySkip(1, 10, () -> heartbeat(1)), "must not skip if the last heartbeat got no response");
         suppressor.enterIdle(0, heartbeat(1), false);
-        assertFalse(suppressor.trySkip(0, () -> heartbeat(1)), "idle mode requires an open watch stream");
+        assertFalse(suppressor.trySkip(0, 10, () -> heartbeat(1)), "idle mode requires an open watch stream");
+    }
+
+    @Test
+    void largeClusterReportsNewNetmapOneHeartbeatLater() {
+        assertEquals(List.of(1, 2, -3), sent(3, true, true));
+        Heartbeat withTunnel = new Heartbeat(1, new Revision(2), new Revision(2), "0", "kernel", 4);
+
+        assertFalse(suppressor.trySkip(1, 100, () -> withTunnel), "other changes must not wait");
+        assertTrue(suppressor.trySkip(1, 100, () -> heartbeat(2)));
+        assertFalse(suppressor.trySkip(1, 100, () -> heartbeat(3)));
     }
 
     @Test
     void periodicTaskRunsEvenIfItsHeartbeatWasSkipped() {
         List<Integer> runs = new ArrayList<>();
         for (int beat = 0; beat < 40; beat++) {
-            if (!suppressor.trySkip(1, () -> heartbeat(1))) {
+            if (!suppressor.trySkip(1, 10, () -> heartbeat(1))) {
                 if (suppressor.isPeriodStart(12)) {
                     runs.add(beat);
                 }

@@ -244,6 +244,29 @@ public record Heartbeat(
         return Boolean.TRUE.equals(onDemand) && pairs != null && pairs.isEmpty();
     }
 
+    /** Returns whether two heartbeats differ at most in the revisions and digest of the netmap. */
+    public boolean equalsIgnoringNetmap(Heartbeat other) {
+        return other.equals(new Heartbeat(
+                epoch,
+                other.applied,
+                other.settled,
+                version,
+                backend,
+                peers,
+                traffic,
+                authority,
+                other.digest,
+                refused,
+                awaits,
+                pairs,
+                open,
+                carrying,
+                exitSubnets,
+                onDemand,
+                failure,
+                declinedRoutes));
+    }
+
     /** Returns a copy of this heartbeat without the per-tunnel status reports. It still shows an idle node as such. */
     public Heartbeat withoutPairs() {
         return pairs == null || hasOnlyIdlePairs()
