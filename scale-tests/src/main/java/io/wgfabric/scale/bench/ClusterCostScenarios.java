@@ -60,11 +60,20 @@ final class ClusterCostScenarios {
         }
     }
 
-    static void small(BenchmarkedBuild build, ObjDoubleConsumer<ConnectivityMetric> results) {
+    /** Counts the idle packets of the current build at other sizes, on the same kind of network as {@link #idle}. */
+    static void sizes(BenchmarkedBuild build, ObjDoubleConsumer<ConnectivityMetric> results) {
+        if (build.name().equals(BenchmarkedBuild.CURRENT)) {
+            results.accept(
+                    ConnectivityMetric.IDLE_PACKETS_SMALL, idlePackets(build, BenchmarkRun.intOption("small", 10)));
+            results.accept(
+                    ConnectivityMetric.IDLE_PACKETS_LARGE, idlePackets(build, BenchmarkRun.intOption("large", 100)));
+        }
+    }
+
+    private static double idlePackets(BenchmarkedBuild build, int count) {
         try (FabricCluster cluster = build.cluster(MANAGERS).withRoutedNetwork().start()) {
-            var unused = startAtOnce(cluster, BenchmarkRun.intOption("small", 10));
-            double packets = mean(measureIdle(cluster), cluster.peers(), Usage::packets);
-            results.accept(ConnectivityMetric.IDLE_PACKETS_SMALL, 60 * packets);
+            List<FabricNode> peers = cluster.addPeers(count, cluster.peerToken(), List.of());
+            return 60 * mean(measureIdle(cluster), peers, Usage::packets);
         }
     }
 
@@ -82,7 +91,7 @@ final class ClusterCostScenarios {
             results.accept(ConnectivityMetric.LARGE_JOIN, seconds(Durations.since(startNanos)));
 
             Map<FabricNode, Usage> usage = measureIdle(cluster);
-            results.accept(ConnectivityMetric.IDLE_PACKETS_LARGE, 60 * mean(usage, peers, Usage::packets));
+            results.accept(ConnectivityMetric.IDLE_PACKETS_BRIDGED, 60 * mean(usage, peers, Usage::packets));
             double cpuSeconds =
                     usage.values().stream().mapToDouble(Usage::cpuSeconds).sum();
             results.accept(ConnectivityMetric.LARGE_IDLE_CPU, 100 * cpuSeconds);

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  * and iperf3.
  *
  * <ul>
- *   <li>{@code -Dbench.scenarios=idle,small,large,failover,first-packet,relay}: the scenarios to run
+ *   <li>{@code -Dbench.scenarios=idle,sizes,large,failover,first-packet,relay}: the scenarios to run
  *   <li>{@code -Dbench.rounds=5}: the number of clusters per scenario and build
- *   <li>{@code -Dbench.peers=30}, {@code -Dbench.small=10}, {@code -Dbench.large=100}: the peers in the scenarios
- *       {@code idle}, {@code small} and {@code large}
+ *   <li>{@code -Dbench.peers=30}: the peers in the scenario {@code idle}
+ *   <li>{@code -Dbench.small=10}, {@code -Dbench.large=100}: the peers in {@code sizes}; the latter also in {@code large}
  *   <li>{@code -Dbench.engine=docker}: where {@code large} runs, {@code docker} or {@code netns}. Docker needs each
  *       build's images, and the limits that {@code .ci/containers} raises.
  *   <li>{@code -Dbench.warmup=45}, {@code -Dbench.seconds=120}: how many seconds after the last join an idle
@@ -42,7 +42,7 @@ public final class ConnectivityBenchmark {
 
     static {
         SCENARIOS.put("idle", ClusterCostScenarios::idle);
-        SCENARIOS.put("small", ClusterCostScenarios::small);
+        SCENARIOS.put("sizes", ClusterCostScenarios::sizes);
         SCENARIOS.put("large", ClusterCostScenarios::large);
         SCENARIOS.put("failover", PathScenarios::failover);
         SCENARIOS.put("first-packet", PathScenarios::firstPacket);

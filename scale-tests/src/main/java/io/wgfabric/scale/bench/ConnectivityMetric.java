@@ -8,6 +8,7 @@ enum ConnectivityMetric {
     IDLE_PACKETS("idle packets per peer and minute", Target.ratioAtMost(0.13)),
     IDLE_PACKETS_SMALL("idle packets per peer and minute, small cluster", null),
     IDLE_PACKETS_LARGE("idle packets per peer and minute, large cluster", null),
+    IDLE_PACKETS_BRIDGED("idle packets per peer and minute, large cluster on one bridge", null),
     IDLE_KILOBYTES("idle kB per peer and minute", null),
     IDLE_PEER_CPU("idle CPU per peer, including wireguard-go, %", Target.ratioAtMost(0.2)),
     IDLE_PEER_MEMORY("idle RSS of a peer's JVM, MiB", null),
