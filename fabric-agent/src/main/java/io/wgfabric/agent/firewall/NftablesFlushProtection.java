@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +52,7 @@ final class NftablesFlushProtection {
         if (nft != null && !nft.isAlive()) {
             stop();
         }
-        if (!rules.equals(copies.get(table))) {
+        if (!Objects.equals(rules, copies.get(table))) {
             NftablesRuleset previous = copies.remove(table);
             obsoleteBytes += previous == null ? 0 : previous.size();
             if (nft != null && obsoleteBytes > MAX_OBSOLETE_BYTES) {
