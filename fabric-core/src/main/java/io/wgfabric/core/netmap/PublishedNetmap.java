@@ -154,7 +154,7 @@ public final class PublishedNetmap {
         return cached;
     }
 
-    /** Returns the difference from an older netmap. Null if it is not older, or its signer or epoch is another. */
+    /** Returns the difference from an older netmap. Null if it is not older, or it has a different signer or epoch. */
     public @Nullable NetmapDelta changesSince(PublishedNetmap older) {
         boolean follows = older.signer == signer
                 && older.netmap().epoch() == netmap().epoch()

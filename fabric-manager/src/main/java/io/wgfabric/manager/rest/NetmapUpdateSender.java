@@ -297,7 +297,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         IdleNodeUpdateScheduler.Deferral deferral =
                 idleNodes.defer(update.published(), now).orElse(null);
         for (NetmapStream stream : streams) {
-            if (deferral == null || deferral.changed().contains(stream.node()) || !isIdle(view, stream)) {
+            if (deferral == null || !isIdle(view, stream.node()) || !canWait(stream, deferral)) {
                 send(view, stream, update);
             }
         }
@@ -318,15 +318,20 @@ public final class NetmapUpdateSender implements AutoCloseable {
         }
     }
 
+    /** A node cannot wait if its netmap is unknown here, because it came from a manager that was ahead of this one. */
+    private static boolean canWait(NetmapStream stream, IdleNodeUpdateScheduler.Deferral deferral) {
+        NetmapUpdate last = stream.lastUpdate();
+        return last != null
+                && !last.published().stateVersion().isBefore(stream.position().version())
+                && deferral.appliesTo(stream.node(), last.published());
+    }
+
     /** Returns whether a node has no traffic. Managers, hubs, routers and spokes never count as idle. */
-    private boolean isIdle(FabricStateView view, NetmapStream stream) {
-        return stream.lastUpdate() != null
-                && !HubAndSpokeNetmapFactory.isSpoke(view, stream.node())
-                && view.node(stream.node())
-                        .filter(NetmapUpdateSender::isActivePlainPeer)
-                        .isPresent()
+    private boolean isIdle(FabricStateView view, NodeId node) {
+        return !HubAndSpokeNetmapFactory.isSpoke(view, node)
+                && view.node(node).filter(NetmapUpdateSender::isActivePlainPeer).isPresent()
                 && context.presence()
-                        .last(stream.node())
+                        .last(node)
                         .filter(last -> last.heartbeat().hasOnlyIdlePairs())
                         .isPresent();
     }

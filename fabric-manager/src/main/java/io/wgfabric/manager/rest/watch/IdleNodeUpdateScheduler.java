@@ -7,6 +7,8 @@ import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -22,15 +24,35 @@ import org.jspecify.annotations.Nullable;
 public final class IdleNodeUpdateScheduler {
     private static final Duration DELAY_PER_MEMBER = Duration.ofMillis(100);
 
-    /** The longest wait. It leaves a node time to report the update before its netmap counts as outdated. */
+    /** The longest wait. It is below the time after which a node's netmap counts as outdated. */
     static final Duration MAX_DELAY = Duration.ofSeconds(10);
 
-    /**
-     * An update that idle nodes may get later.
-     *
-     * @param changed the nodes whose own entries have changed, and which therefore cannot wait
-     */
-    public record Deferral(long untilNanos, Set<NodeId> changed) {}
+    /** A netmap that idle nodes may get later. */
+    public static final class Deferral {
+        private final PublishedNetmap latest;
+        private final long untilNanos;
+        private final Map<PublishedNetmap, Optional<Set<NodeId>>> changesByBase = new IdentityHashMap<>();
+
+        private Deferral(PublishedNetmap latest, long untilNanos) {
+            this.latest = latest;
+            this.untilNanos = untilNanos;
+        }
+
+        public long untilNanos() {
+            return untilNanos;
+        }
+
+        /**
+         * Returns whether an idle node can wait. That depends on the netmap that it has: if it knows a peer that the
+         * others do not know yet, it needs that peer's removal at once. A node never waits for changes to its own entry.
+         */
+        public boolean appliesTo(NodeId node, PublishedNetmap base) {
+            return changesByBase
+                    .computeIfAbsent(base, key -> deferrableChanges(key, latest))
+                    .filter(changed -> !changed.contains(node))
+                    .isPresent();
+        }
+    }
 
     /** The last netmap that all nodes were sent. */
     private @Nullable PublishedNetmap delivered;
@@ -41,23 +63,13 @@ public final class IdleNodeUpdateScheduler {
     /** Returns how long the latest netmap can wait. If the result is empty, the caller must send it to all nodes. */
     public Optional<Deferral> defer(PublishedNetmap latest, long now) {
         PublishedNetmap previous = delivered;
-        NetmapDelta delta = previous == null ? null : latest.changesSince(previous);
-        if (previous == null
-                || delta == null
-                || delta.header() != null
-                || !delta.removed().isEmpty()) {
+        Set<NodeId> changed =
+                previous == null ? null : deferrableChanges(previous, latest).orElse(null);
+        if (previous == null || changed == null) {
             return deliver(latest);
         }
-        boolean hasJoin = false;
-        Set<NodeId> changed = new HashSet<>();
-        for (Member member : delta.changed()) {
-            Member before = previous.netmap().member(member.id()).orElse(null);
-            if (!canWait(before, member)) {
-                return deliver(latest);
-            }
-            hasJoin |= before == null;
-            changed.add(member.id());
-        }
+        boolean hasJoin =
+                changed.stream().anyMatch(id -> previous.netmap().member(id).isEmpty());
         long delay = delay(latest.netmap()).toNanos();
         long since = hasJoin
                 ? Objects.requireNonNullElse(joinDeliveredAt, now - delay)
@@ -67,7 +79,23 @@ public final class IdleNodeUpdateScheduler {
             return deliver(latest);
         }
         waitingSince = since;
-        return Optional.of(new Deferral(since + delay, changed));
+        return Optional.of(new Deferral(latest, since + delay));
+    }
+
+    /** Returns the members that differ between two netmaps, or empty if any difference cannot wait. */
+    private static Optional<Set<NodeId>> deferrableChanges(PublishedNetmap base, PublishedNetmap latest) {
+        NetmapDelta delta = latest.changesSince(base);
+        if (delta == null || delta.header() != null || !delta.removed().isEmpty()) {
+            return Optional.empty();
+        }
+        Set<NodeId> changed = new HashSet<>();
+        for (Member member : delta.changed()) {
+            if (!canWait(base.netmap().member(member.id()).orElse(null), member)) {
+                return Optional.empty();
+            }
+            changed.add(member.id());
+        }
+        return Optional.of(changed);
     }
 
     private static boolean canWait(@Nullable Member before, Member after) {

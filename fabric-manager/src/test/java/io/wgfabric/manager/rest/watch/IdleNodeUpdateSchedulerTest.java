@@ -1,6 +1,9 @@
 package io.wgfabric.manager.rest.watch;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -21,7 +24,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -106,8 +108,12 @@ class IdleNodeUpdateSchedulerTest {
 
     @Test
     void keyRotationReachesIdleNodesOnlyWhenTunnelsMove() {
+        PublishedNetmap base = requireNonNull(published);
         put(7, NodeRole.PEER, 0, Phase.REKEY_SPARE);
-        assertEquals(Optional.of(new Deferral(11 * SECOND, Set.of(NodeId.of(7)))), publishAt(1));
+        Deferral deferral = publishAt(1).orElseThrow();
+        assertEquals(11 * SECOND, deferral.untilNanos());
+        assertTrue(deferral.appliesTo(NodeId.of(8), base));
+        assertFalse(deferral.appliesTo(NodeId.of(7), base));
         put(7, NodeRole.PEER, 0, Phase.MOVE_OUT);
         assertEquals(Optional.empty(), publishAt(2));
         put(7, NodeRole.PEER, 0, Phase.REKEY_MAIN);
@@ -116,6 +122,26 @@ class IdleNodeUpdateSchedulerTest {
         assertEquals(Optional.empty(), publishAt(4));
         put(7, NodeRole.PEER, 1, null);
         assertEquals(Optional.of(15 * SECOND), publishAt(5).map(Deferral::untilNanos));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"removal", "new key"})
+    void nodeThatAlreadyKnowsANewPeerGetsItsChangesAtOnce(String change) {
+        assertEquals(Optional.empty(), joinAt(1, 300));
+        PublishedNetmap withoutPeer = requireNonNull(published);
+        assertEquals(Optional.of(11L), joinAt(2, 301));
+        PublishedNetmap withPeer = requireNonNull(published);
+        assertEquals(Optional.of(11L), joinAt(3, 302));
+
+        if (change.equals("removal")) {
+            members.remove(NodeId.of(301));
+        } else {
+            put(301, NodeRole.PEER, 1, null);
+        }
+
+        Deferral deferral = publishAt(4).orElseThrow();
+        assertTrue(deferral.appliesTo(NodeId.of(7), withoutPeer));
+        assertFalse(deferral.appliesTo(NodeId.of(8), withPeer));
     }
 
     @ParameterizedTest

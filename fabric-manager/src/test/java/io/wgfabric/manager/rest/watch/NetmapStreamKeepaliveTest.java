@@ -41,9 +41,9 @@ class NetmapStreamKeepaliveTest {
     @Test
     void acknowledgedProbeAllowsIdleAndProvesLivenessAtSendTime() {
         assertFalse(prober.onHeartbeat(true, true, now));
-        advanceSeconds(14);
+        advanceSeconds(12);
         assertTrue(prober.onHeartbeat(true, true, now));
-        assertEquals(List.of(0L, 6L, 12L), aliveAtSeconds);
+        assertEquals(List.of(0L, 5L, 10L), aliveAtSeconds);
         assertFalse(prober.onHeartbeat(false, true, now));
         advanceSeconds(12);
         assertEquals(3, sent);
@@ -54,7 +54,7 @@ class NetmapStreamKeepaliveTest {
         assertFalse(prober.onHeartbeat(true, true, now));
         advanceSeconds(2);
         responsive = false;
-        advanceSeconds(11);
+        advanceSeconds(10);
         assertFalse(prober.onHeartbeat(true, true, now));
         assertEquals(List.of(0L), aliveAtSeconds);
     }
@@ -63,6 +63,6 @@ class NetmapStreamKeepaliveTest {
     void stopsProbingWhenHeartbeatsStop() {
         assertFalse(prober.onHeartbeat(true, true, now));
         advanceSeconds(Duration.ofMinutes(5).toSeconds());
-        assertEquals(102, aliveAtSeconds.get(aliveAtSeconds.size() - 1));
+        assertEquals(100, aliveAtSeconds.get(aliveAtSeconds.size() - 1));
     }
 }
