@@ -15,36 +15,48 @@ final class NftablesChangeFilter {
 
     private final Map<String, String> revisions = new HashMap<>();
 
-    /** The tables that the current transaction has changed since it last added their revision. */
-    private final Set<String> unmarked = new HashSet<>();
+    /** For each table that the current transaction has changed, the last object that it added; empty after a deletion. */
+    private final Map<String, String> lastAdded = new HashMap<>();
+
+    private final Set<String> modified = new HashSet<>();
 
     /** Announces that the agent changes a table in a transaction that ends with the given revision chain. */
     synchronized void expect(String table, String revision) {
         revisions.put(table, revision);
     }
 
+    /** Returns whether another program has modified a table since the previous call for that table. */
+    synchronized boolean takeModified(String table) {
+        return modified.remove(table);
+    }
+
     /** Consumes a line such as {@code add rule inet TABLE ...}. Returns whether it reveals another program's change. */
     synchronized boolean isExternalChange(String line) {
         if (line.startsWith(END_OF_TRANSACTION)) {
-            boolean external = !unmarked.isEmpty();
-            unmarked.clear();
-            return external;
+            return endTransaction();
         }
         String[] words = line.split(" ", 6);
         if (words.length < 4 || !words[2].equals("inet")) {
             return true;
         }
         String table = words[3];
-        String revision = revisions.get(table);
-        if (revision == null) {
+        if (!revisions.containsKey(table)) {
             // Only the agent can change the copies that it owns.
             return !revisions.containsKey(NftablesFlushProtection.originalOf(table));
         }
-        if (words[0].equals("add") && words.length > 4 && words[4].equals(revision)) {
-            unmarked.remove(table);
-        } else {
-            unmarked.add(table);
-        }
+        lastAdded.put(table, words[0].equals("add") && words.length > 4 ? words[4] : "");
         return false;
+    }
+
+    private boolean endTransaction() {
+        // An older revision may be the agent's own, if the monitor lags behind.
+        lastAdded.forEach((table, name) -> {
+            if (!NftablesRuleset.isRevision(name)) {
+                modified.add(table);
+            }
+        });
+        boolean external = !revisions.entrySet().containsAll(lastAdded.entrySet());
+        lastAdded.clear();
+        return external;
     }
 }

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Maintains the agent's own nftables tables on this host. Other programs flush the ruleset when they load theirs, so
- * the tables are verified after each of their changes. A table changes atomically, and only where it differs. Not thread-safe, except
- * {@link #onChange} and {@link #list}.
+ * the tables are verified after each of their changes. A table changes atomically, and only where it differs. Not
+ * thread-safe, except {@link #onChange} and {@link #list}.
  */
 public final class NftablesFirewall {
     static final String LOAD_ERROR_PREFIX = "nft failed to load the firewall rules: ";
@@ -100,10 +100,10 @@ public final class NftablesFirewall {
         return last == null || last.changeCount() != changeCount.get();
     }
 
-    /** Applies the difference from the last rules, if any. This does not repair or hide a change by another program. */
+    /** Applies the difference from the last rules, if any. A table that another program has modified needs replacing. */
     private boolean tryUpdate(String table, NftablesRuleset rules) {
         TableState last = tables.get(table);
-        if (last == null || !last.error().isEmpty() || last.rules().equals(rules)) {
+        if (last == null || !last.error().isEmpty() || last.rules().equals(rules) || changeFilter.takeModified(table)) {
             return false;
         }
         changeFilter.expect(table, rules.revision());
@@ -142,12 +142,17 @@ public final class NftablesFirewall {
         if (!last.error().isEmpty()) {
             return false;
         }
-        if (list("chain inet " + table + " " + last.rules().revision()).contains("return")) {
+        if (hasRules(table, last.rules())) {
+            flushGuard.verify(table, this::hasRules);
             tables.put(table, new TableState(last.rules(), "", currentCount, now));
             return true;
         }
         LOGGER.log(Level.WARNING, "Another program removed the agent's nftables rules; restoring them");
         return false;
+    }
+
+    private boolean hasRules(String table, NftablesRuleset rules) {
+        return list("chain inet " + table + " " + rules.revision()).contains("return");
     }
 
     /** Replaces an nftables table. Returns the error from {@code nft}, or an empty string on success. */

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -53,8 +54,7 @@ final class NftablesFlushProtection {
             stop();
         }
         if (!Objects.equals(rules, copies.get(table))) {
-            NftablesRuleset previous = copies.remove(table);
-            obsoleteBytes += previous == null ? 0 : previous.size();
+            forget(table);
             if (nft != null && obsoleteBytes > MAX_OBSOLETE_BYTES) {
                 restart(nft);
             }
@@ -66,7 +66,23 @@ final class NftablesFlushProtection {
         }
     }
 
-    /** Repeats on the copy an update that has succeeded on its table. Follow it with {@link #protect}, the fallback. */
+    /**
+     * Checks that the copy of a table exists, because nft does not report failures here. If it does not, the next call
+     * of {@link #protect} creates it.
+     */
+    void verify(String table, BiPredicate<String, NftablesRuleset> hasRules) {
+        NftablesRuleset rules = copies.get(table);
+        if (rules != null && !hasRules.test(table + COPY_SUFFIX, rules)) {
+            forget(table);
+        }
+    }
+
+    private void forget(String table) {
+        NftablesRuleset previous = copies.remove(table);
+        obsoleteBytes += previous == null ? 0 : previous.size();
+    }
+
+    /** Repeats on the copy an update that has succeeded on its table, if possible. Follow it with {@link #protect}. */
     void update(String table, NftablesRuleset rules) {
         NftablesRuleset previous = copies.get(table);
         if (previous == null || nft == null || !nft.isAlive() || obsoleteBytes > MAX_OBSOLETE_BYTES) {

@@ -40,6 +40,10 @@ public final class NftablesRuleset {
         return REVISION_PREFIX + Integer.toHexString(body.hashCode());
     }
 
+    static boolean isRevision(String chain) {
+        return chain.startsWith(REVISION_PREFIX);
+    }
+
     /**
      * Returns the command that creates the table.
      *

@@ -277,28 +277,56 @@ class PacketFilterTest {
                 .collect(Collectors.toSet());
     }
 
-    /** The agent may change its rules before it learns that another program has just done so. */
     @ParameterizedTest
-    @ValueSource(strings = {"flush table", "delete table"})
-    void updateDoesNotHideDamageByAnotherProgram(String damage) {
+    @ValueSource(strings = {"flush table inet %s", "delete table inet %s", "flush chain inet %s on_prerouting"})
+    void updateRepairsDamageByAnotherProgram(String damage) {
         Node node = testbed.add("a");
         NftablesFirewall firewall = firewall(node);
         PacketFilter filter = new PacketFilter(firewall, "wgf0");
-        AtomicInteger changes = new AtomicInteger();
-        firewall.onChange(changes::incrementAndGet);
         filter.apply(config(node), HostInterfaces.NONE);
-        await("nft monitor")
-                .until(() ->
-                        node.run("nft", "add table other; delete table other").isEmpty() && changes.get() > 0);
+        awaitExternalChange(node, firewall);
 
-        node.run("nft", damage + " inet " + TABLE);
+        node.run("nft", damage.formatted(TABLE));
 
+        // The first updates may come before the monitor has reported the damage.
+        AtomicInteger port = new AtomicInteger();
         await().until(() -> {
-            filter.apply(config(node, allowFrom(node, "tcp/80")), HostInterfaces.NONE);
+            filter.apply(config(node, allowFrom(node, "tcp/" + port.incrementAndGet())), HostInterfaces.NONE);
             return node.run("nft", "list", "chain", "inet", TABLE, "on_prerouting")
                     .contains("goto from_overlay");
         });
         firewall.release();
+    }
+
+    /** The name of the copy is taken until the previous agent's nft process has exited. */
+    @Test
+    void createsAMissingCopyAtTheNextCheck() {
+        Node node = testbed.add("a");
+        NftablesRuleset rules = chain("in", "iifname \"none\" drop");
+        NftablesFirewall previous = firewall(node);
+        assertEquals("", previous.apply(TABLE, rules));
+        await().until(() -> node.run("nft", "list", "tables").contains("_held"));
+        NftablesFirewall firewall = firewall(node);
+        NftablesRuleset newRules = chain("in", "iifname \"other\" drop");
+        assertEquals("", firewall.apply(TABLE, newRules));
+        awaitExternalChange(node, firewall);
+
+        previous.release();
+
+        await().until(() -> {
+            awaitExternalChange(node, firewall);
+            assertEquals("", firewall.apply(TABLE, newRules));
+            return firewall.list("table inet " + TABLE + "_held").contains("other");
+        });
+        firewall.release();
+    }
+
+    private static void awaitExternalChange(Node node, NftablesFirewall firewall) {
+        long before = firewall.changeCount();
+        await("nft monitor")
+                .until(() ->
+                        node.run("nft", "add table other; delete table other").isEmpty()
+                                && firewall.changeCount() > before);
     }
 
     /** Tests that errors are tracked separately for each nftables table. */
