@@ -31,10 +31,10 @@ public final class NodePresenceTracker {
 
     /**
      * How often a manager probes the netmap stream of an idle node. If that manager fails before it has shared a
-     * result, the node must reach another one within {@link #OFFLINE_AFTER} of the probe before, so two intervals and a
-     * reconnect have to fit into that time.
+     * result, the node must reach another one within {@link #OFFLINE_AFTER} of the previous probe. That time has to cover
+     * two intervals, the margin of the node's read timeout, a reconnect and a round of gossip.
      */
-    public static final Duration PROBE_INTERVAL = Duration.ofSeconds(6);
+    public static final Duration PROBE_INTERVAL = Duration.ofSeconds(5);
 
     /**
      * The heartbeat interval of an idle node, whose manager probes its netmap stream instead. A second manager gets a

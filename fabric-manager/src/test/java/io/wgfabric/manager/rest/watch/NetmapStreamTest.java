@@ -231,7 +231,7 @@ class NetmapStreamTest {
             keepAlive(stream, 1, 0);
             drain();
         }
-        assertEquals(List.of("{\"ping\":1}", "{\"ping\":1,\"next\":6}"), received);
+        assertEquals(List.of("{\"ping\":1}", "{\"ping\":1,\"next\":5}"), received);
     }
 
     @Test
@@ -241,10 +241,10 @@ class NetmapStreamTest {
         keepAlive(stream, 1, 0);
         drain();
         assertFalse(stream.prober().onHeartbeat(false, false, System.nanoTime()));
-        keepAlive(stream, 2, 6);
+        keepAlive(stream, 2, 5);
         drain();
         keepAlive(stream, 3, 2);
-        assertEquals(List.of("{\"ping\":1,\"next\":6}", "{\"ping\":2}", "{\"ping\":3}"), received);
+        assertEquals(List.of("{\"ping\":1,\"next\":5}", "{\"ping\":2}", "{\"ping\":3}"), received);
     }
 
     @Test
