@@ -103,7 +103,7 @@ final class ChangedPeerTracker {
     }
 
     /** Returns whether the host's settings have changed since the last full pass. */
-    boolean hasOtherSettings(long settingsVersion) {
+    boolean haveSettingsChanged(long settingsVersion) {
         return baseline.isEmpty() || baseline.get().settingsVersion() != settingsVersion;
     }
 

@@ -196,7 +196,7 @@ final class ReconcileLoop {
         boolean triggered = scheduler.await(
                 isGateway ? ReconcileScheduler.min(delay, NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL) : delay);
         if (!triggered && scope.isIdle()) {
-            scheduler.awaitWhileIdle(() -> scope.hasOtherSettings(settingsVersion())
+            scheduler.awaitWhileIdle(() -> scope.haveSettingsChanged(settingsVersion())
                     || DnsConfigurator.hostsFileVersion() != hostsFileVersion);
         }
     }

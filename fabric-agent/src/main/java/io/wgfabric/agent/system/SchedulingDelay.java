@@ -44,6 +44,10 @@ public final class SchedulingDelay {
     public synchronized void record(long lateMillis) {
         delays[next] = lateMillis;
         next = (next + 1) % WINDOW;
+        evaluate();
+    }
+
+    private void evaluate() {
         long[] sorted = delays.clone();
         Arrays.sort(sorted);
         long median = sorted[WINDOW / 2];
@@ -56,11 +60,7 @@ public final class SchedulingDelay {
                     median);
             logged = true;
         }
-        multiplier = starved ? multiplierFor(median) : 1;
-    }
-
-    private static long multiplierFor(long lateMillis) {
-        return Math.min(lateMillis / NORMAL_MILLIS, MAX_MULTIPLIER);
+        multiplier = starved ? Math.min(median / NORMAL_MILLIS, MAX_MULTIPLIER) : 1;
     }
 
     /**
@@ -80,7 +80,7 @@ public final class SchedulingDelay {
         long lateMillis = NORMAL_MILLIS * waitingNanos / Math.max(1, runningNanos);
         if (lateMillis >= STARVED_MILLIS) {
             Arrays.fill(delays, lateMillis);
-            multiplier = multiplierFor(lateMillis);
+            evaluate();
         }
     }
 
