@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * attention. A full pass runs after a change that other peers depend on, or when the system reports an external change.
  *
  * <p>A resync runs every {@link ReconcileScheduler#RESYNC_INTERVAL} regardless. It is a full pass if there is traffic, a
- * connection or a changed setting. An idle node only reads its counters, does so less often, and runs a full pass every half hour.
+ * connection or a changed setting. An idle node only reads its counters, and runs a full pass every half hour.
  *
  * <p>Confined to the reconcile thread, except for {@link #requestFullPass}. Times are monotonic nanoseconds.
  */
@@ -41,7 +41,6 @@ final class ChangedPeerTracker {
 
     private Optional<ActivityCounters> baseline = Optional.empty();
 
-    private boolean idle;
     private long lastFullPassNanos;
     private long lastResyncNanos;
 
@@ -85,29 +84,17 @@ final class ChangedPeerTracker {
         Netmap before = converged;
         converged = null;
         boolean resync = untilResync(now).isZero();
-        boolean idleResync = resync && pathsIdle && hasSameCounters(now);
-        boolean fullPass = fullPassRequested.getAndSet(false) || (resync && !idleResync);
+        boolean fullPass = fullPassRequested.getAndSet(false) || (resync && !(pathsIdle && isIdle(now)));
         PeerSubset subset = fullPass || before == null ? null : subset(before, current, self, new HashSet<>(unsettled));
         if (subset == null) {
             lastFullPassNanos = now;
             baseline = counterSource.get();
         }
-        idle = idleResync && subset != null && subset.idle();
         lastResyncNanos = resync || subset == null ? now : lastResyncNanos;
         return subset;
     }
 
-    /** Returns whether the last pass was a resync that found nothing to do. */
-    boolean isIdle() {
-        return idle && converged != null;
-    }
-
-    /** Returns whether the host's settings have changed since the last full pass. */
-    boolean haveSettingsChanged(long settingsVersion) {
-        return baseline.isEmpty() || baseline.get().settingsVersion() != settingsVersion;
-    }
-
-    private boolean hasSameCounters(long now) {
+    private boolean isIdle(long now) {
         return now - lastFullPassNanos < MAX_FULL_PASS_INTERVAL.toNanos()
                 && baseline.isPresent()
                 && baseline.equals(counterSource.get());

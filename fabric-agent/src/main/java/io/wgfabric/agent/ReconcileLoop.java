@@ -131,16 +131,13 @@ final class ReconcileLoop {
         this.routing = routing;
         this.scheduler = scheduler;
         this.clock = clock;
-        scope = new ChangedPeerTracker(() ->
-                tunnel.counters().map(packets -> new ChangedPeerTracker.ActivityCounters(packets, settingsVersion())));
+        scope = new ChangedPeerTracker(() -> tunnel.counters()
+                .map(packets -> new ChangedPeerTracker.ActivityCounters(
+                        packets, store.hostSettings().settingsVersion() + DnsConfigurator.resolverVersion())));
         importedServer = new ImportedServerDetector(identity.interfaceName());
         this.coordinator = coordinator;
         paths = coordinator.selector();
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
-    }
-
-    private long settingsVersion() {
-        return store.hostSettings().settingsVersion() + DnsConfigurator.resolverVersion();
     }
 
     void watchForChanges() {
@@ -187,18 +184,13 @@ final class ReconcileLoop {
         scheduler.startPass();
         CompletableFuture<@Nullable Void> pass = nextPass;
         nextPass = new CompletableFuture<>();
-        long hostsFileVersion = DnsConfigurator.hostsFileVersion();
         Duration delay = reconcile();
         pass.complete(null);
         healthFile.ifPresent(file -> file.write(trafficProblem()));
         Member self = receiver.self();
         boolean isGateway = self != null && self.isGateway();
-        boolean triggered = scheduler.await(
+        scheduler.await(
                 isGateway ? ReconcileScheduler.min(delay, NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL) : delay);
-        if (!triggered && scope.isIdle()) {
-            scheduler.awaitWhileIdle(() -> scope.haveSettingsChanged(settingsVersion())
-                    || DnsConfigurator.hostsFileVersion() != hostsFileVersion);
-        }
     }
 
     /** Runs one reconcile pass and returns the delay before the next one. A failure is logged and retried. */

@@ -4,7 +4,6 @@ import io.wgfabric.agent.system.AgentClock;
 import java.time.Duration;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 
 /**
  * Schedules the agent's next reconcile pass. It runs immediately after a change, soon while changes are pending, and
@@ -14,9 +13,6 @@ import java.util.function.BooleanSupplier;
 final class ReconcileScheduler {
     /** The default interval between periodic reconcile passes. */
     static final Duration RESYNC_INTERVAL = Duration.ofSeconds(5);
-
-    /** The interval between the periodic passes of an idle node whose settings do not change. */
-    static final Duration IDLE_RESYNC_INTERVAL = RESYNC_INTERVAL.multipliedBy(4);
 
     static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
@@ -91,18 +87,12 @@ final class ReconcileScheduler {
     /**
      * Waits until a reconcile pass is triggered or the given delay elapses. The delay is extended after slow passes. A
      * program that competes for an interface causes at most one pass per second.
-     *
-     * @return whether a pass was triggered
      */
-    boolean await(Duration requested) throws InterruptedException {
+    void await(Duration requested) throws InterruptedException {
         Duration elapsed = Duration.ofNanos(clock.nanoTime() - passStartNanos);
         Duration delay = throttle(requested, elapsed, lastPassDuration, urgent);
         Duration soonDelay = throttle(RETRY_DELAY, elapsed, lastPassDuration, urgent);
         lastPassDuration = elapsed;
-        return await(delay, soonDelay);
-    }
-
-    private boolean await(Duration delay, Duration soonDelay) throws InterruptedException {
         long deadline = clock.nanoTime() + delay.toNanos();
         long soonDeadline = clock.nanoTime() + soonDelay.toNanos();
         lock.lock();
@@ -112,25 +102,10 @@ final class ReconcileScheduler {
                 clock.await(changed, pendingSoon ? Math.min(remaining, soonDeadline - clock.nanoTime()) : remaining);
                 remaining = (pendingSoon && soonDeadline < deadline ? soonDeadline : deadline) - clock.nanoTime();
             }
-            boolean triggered = pending || pendingSoon;
             pending = false;
             pendingSoon = false;
-            return triggered;
         } finally {
             lock.unlock();
-        }
-    }
-
-    /**
-     * Extends a wait that has ended without a trigger to the {@link #IDLE_RESYNC_INTERVAL}. It ends early on a trigger,
-     * or if the settings have changed, which it checks at the regular interval.
-     */
-    void awaitWhileIdle(BooleanSupplier settingsChanged) throws InterruptedException {
-        long polls = IDLE_RESYNC_INTERVAL.dividedBy(RESYNC_INTERVAL);
-        for (int poll = 1; poll < polls && !settingsChanged.getAsBoolean(); poll++) {
-            if (await(RESYNC_INTERVAL, RETRY_DELAY)) {
-                return;
-            }
         }
     }
 

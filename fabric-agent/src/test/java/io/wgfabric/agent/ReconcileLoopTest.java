@@ -2,7 +2,6 @@ package io.wgfabric.agent;
 
 import static io.wgfabric.agent.TestFixtures.addresses;
 import static io.wgfabric.agent.TestFixtures.peerMember;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -15,7 +14,6 @@ import io.wgfabric.agent.host.PortSharing;
 import io.wgfabric.agent.system.AgentClock;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.wireguard.FakeWireGuardBackend;
-import io.wgfabric.agent.wireguard.InterfaceCounters;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
@@ -46,12 +44,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.locks.Condition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Drives the agent's reconcile loop on the test thread, with a fake clock, WireGuard backend and host. */
@@ -67,10 +63,8 @@ class ReconcileLoopTest {
     private final List<Member> members = new ArrayList<>();
     private final List<String> effects = new ArrayList<>();
     private Duration elapsed = Duration.ZERO;
-    private Optional<InterfaceCounters> counters = Optional.empty();
     private boolean tunnelFails;
     private PacketFilterStatus filterStatus = PacketFilterStatus.ACTIVE;
-    private Executable duringWait = () -> {};
     private LocalNodeStore store;
     private Agent agent;
 
@@ -151,23 +145,6 @@ class ReconcileLoopTest {
         assertEquals(before, wireGuard.read());
     }
 
-    @Test
-    void idleNodeResyncsLessOftenButNoticesNewSettingsAsSoon() throws InterruptedException {
-        counters = Optional.of(new InterfaceCounters(0, 0, 0));
-        converge();
-        runPass();
-
-        Duration start = elapsed;
-        assertEquals(List.of("names"), runPass());
-        assertEquals(ReconcileScheduler.IDLE_RESYNC_INTERVAL, elapsed.minus(start));
-
-        start = elapsed;
-        duringWait = () -> store.hostSettings().saveDnsEnabled(false);
-        runPass();
-        assertEquals(ReconcileScheduler.RESYNC_INTERVAL, elapsed.minus(start));
-        assertTrue(runPass().contains("forwarding"), "a full pass must follow");
-    }
-
     /** Runs one reconcile pass and returns its effects on WireGuard and the host, in order. */
     private List<String> runPass() throws InterruptedException {
         effects.clear();
@@ -218,7 +195,6 @@ class ReconcileLoopTest {
 
         @Override
         public void await(Condition condition, long nanos) {
-            assertDoesNotThrow(duringWait);
             park(nanos);
         }
     }
@@ -228,11 +204,6 @@ class ReconcileLoopTest {
         @Override
         public ObservedWireGuardState read() {
             return wireGuard.read();
-        }
-
-        @Override
-        public Optional<InterfaceCounters> counters() {
-            return counters;
         }
 
         @Override

@@ -86,11 +86,6 @@ public final class DnsConfigurator {
         return SystemDnsService.RESOLV_CONF.toFile().lastModified();
     }
 
-    /** Returns a number that changes when a program writes the hosts file. */
-    public static long hostsFileVersion() {
-        return HostsFile.DEFAULT_PATH.toFile().lastModified();
-    }
-
     /**
      * Removes overlay names that an earlier agent left in the hosts file. A manager needs this for its underlay
      * addresses, which it resolves before its agent starts.
@@ -182,7 +177,7 @@ public final class DnsConfigurator {
     @SuppressWarnings("ReferenceEquality")
     public void updateNames(Netmap netmap) {
         // An idle node calls this periodically, and must not keep retrying a file that it may not write.
-        long modified = hostsFileVersion();
+        long modified = HostsFile.DEFAULT_PATH.toFile().lastModified();
         DnsServer.DnsConfig current = config;
         if (modified != hostsFileModified || current == null || current.netmap() != netmap) {
             hostsFileModified = modified;

@@ -24,10 +24,7 @@ final class ShortNameChecker implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(ShortNameChecker.class.getName());
 
     /** One name is rechecked per interval, so that a node's load on the DNS servers is the same in any cluster. */
-    private static final long RECHECK_SECONDS = 60;
-
-    /** The interval while a lookup has failed, and the time for which {@link #check} caches a result. */
-    private static final long RETRY_SECONDS = 10;
+    private static final long RECHECK_SECONDS = 10;
 
     private static final long ON_DEMAND_TIMEOUT_SECONDS = 4;
     private static final int MAX_ON_DEMAND = 256;
@@ -49,7 +46,6 @@ final class ShortNameChecker implements AutoCloseable {
 
     private HostResolverConfig config;
     private Map<String, List<Address>> names = Map.of();
-    private long intervals;
     private boolean started;
     private boolean checkQueued;
 
@@ -81,8 +77,8 @@ final class ShortNameChecker implements AutoCloseable {
             executor.execute(this::checkNewNames);
             if (!started) {
                 started = true;
-                var unused =
-                        executor.scheduleWithFixedDelay(this::recheck, RETRY_SECONDS, RETRY_SECONDS, TimeUnit.SECONDS);
+                var unused = executor.scheduleWithFixedDelay(
+                        this::recheck, RECHECK_SECONDS, RECHECK_SECONDS, TimeUnit.SECONDS);
             }
         }
     }
@@ -129,9 +125,6 @@ final class ShortNameChecker implements AutoCloseable {
         List<String> batch;
         synchronized (this) {
             onDemand.clear();
-            if (++intervals % (RECHECK_SECONDS / RETRY_SECONDS) != 0 && !results.containsValue(Result.FAILED)) {
-                return;
-            }
             Stream<String> failed = results.entrySet().stream()
                     .filter(entry -> !isAnswer(entry.getValue()))
                     .map(Map.Entry::getKey);
