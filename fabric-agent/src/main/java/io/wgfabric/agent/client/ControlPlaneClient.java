@@ -4,6 +4,7 @@ import io.wgfabric.agent.system.SchedulingDelay;
 import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.core.wire.Heartbeat;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -11,7 +12,9 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -52,6 +55,7 @@ public final class ControlPlaneClient implements AutoCloseable {
     private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
     private static final int MAX_RESPONSE_BYTES = 64 << 20;
+    private static final int MAX_ERROR_BYTES = 64 << 10;
 
     private final ManagerAddressList managers;
     private final HttpClientPool clients;
@@ -289,10 +293,10 @@ public final class ControlPlaneClient implements AutoCloseable {
                     HttpRequest request = request(manager, path, requestId)
                             .timeout(RESPONSE_TIMEOUT)
                             .build();
-                    HttpResponse<InputStream> response = sendForStream(client, manager, request);
+                    InputStream stream = sendForStream(client, manager, request);
                     managers.prefer(manager);
                     streamManager = manager;
-                    return response.body();
+                    return stream;
                 } catch (ControlPlaneException e) {
                     if (e.isRejection()) {
                         throw e;
@@ -340,23 +344,29 @@ public final class ControlPlaneClient implements AutoCloseable {
     }
 
     private RawResponse send(ManagerHttpClient client, String manager, HttpRequest request) {
-        HttpResponse<InputStream> response = sendForHeaders(client, manager, request);
+        ResponseBody body = new ResponseBody(MAX_RESPONSE_BYTES);
+        HttpResponse<Closeable> response = sendForHeaders(client, manager, request, info -> body);
         response.headers().firstValue(MANAGERS_HEADER).ifPresent(header -> advertisedManagers = header);
-        return new RawResponse(response.statusCode(), readBody(manager, response, MAX_RESPONSE_BYTES));
+        return new RawResponse(response.statusCode(), readBody(client, manager, request, body));
     }
 
-    private HttpResponse<InputStream> sendForStream(ManagerHttpClient client, String manager, HttpRequest request) {
-        HttpResponse<InputStream> response = sendForHeaders(client, manager, request);
-        if (response.statusCode() >= 400) {
-            throw ControlPlaneException.fromResponse(
-                    manager, response.statusCode(), readBody(manager, response, 1 << 16));
+    private InputStream sendForStream(ManagerHttpClient client, String manager, HttpRequest request) {
+        ResponseBody error = new ResponseBody(MAX_ERROR_BYTES);
+        BodyHandler<Closeable> handler = info -> info.statusCode() >= 400
+                ? error
+                : BodySubscribers.mapping(BodySubscribers.ofInputStream(), stream -> stream);
+        HttpResponse<Closeable> response = sendForHeaders(client, manager, request, handler);
+        if (response.body() instanceof InputStream stream) {
+            return stream;
         }
-        return response;
+        throw ControlPlaneException.fromResponse(
+                manager, response.statusCode(), readBody(client, manager, request, error));
     }
 
-    private HttpResponse<InputStream> sendForHeaders(ManagerHttpClient client, String manager, HttpRequest request) {
+    private HttpResponse<Closeable> sendForHeaders(
+            ManagerHttpClient client, String manager, HttpRequest request, BodyHandler<Closeable> handler) {
         try {
-            HttpResponse<InputStream> response = client.send(request, BodyHandlers.ofInputStream());
+            HttpResponse<Closeable> response = client.send(request, handler);
             clients.recordAttempt(manager, client, true);
             return response;
         } catch (IOException e) {
@@ -367,11 +377,15 @@ public final class ControlPlaneClient implements AutoCloseable {
         }
     }
 
-    private static byte[] readBody(String manager, HttpResponse<InputStream> response, int maxBytes) {
-        try (InputStream body = response.body()) {
-            return body.readNBytes(maxBytes);
+    private static byte[] readBody(ManagerHttpClient client, String manager, HttpRequest request, ResponseBody body) {
+        try (body) {
+            return body.read(request.timeout().orElseThrow());
         } catch (IOException e) {
+            // The connection may be dead, and the JDK would keep using it.
+            client.discardConnections();
             throw ControlPlaneException.unreachable(manager, e);
+        } catch (InterruptedException e) {
+            throw interrupted(e);
         }
     }
 
@@ -430,11 +444,7 @@ public final class ControlPlaneClient implements AutoCloseable {
      * its own, so that bulk data cannot delay other requests. May block while it resolves the manager's name.
      */
     public <T> CompletableFuture<HttpResponse<T>> stream(
-            String manager,
-            String method,
-            String path,
-            HttpRequest.BodyPublisher body,
-            HttpResponse.BodyHandler<T> handler) {
+            String manager, String method, String path, HttpRequest.BodyPublisher body, BodyHandler<T> handler) {
         HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + manager + path))
                 .version(HttpClient.Version.HTTP_1_1)
                 .header("Content-Type", "application/octet-stream")
