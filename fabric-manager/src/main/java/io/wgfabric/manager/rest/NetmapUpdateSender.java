@@ -150,16 +150,15 @@ public final class NetmapUpdateSender implements AutoCloseable {
     }
 
     /**
-     * Records a node's heartbeat. Returns whether liveness probes on the node's netmap stream can replace further
+     * Asks to {@linkplain NetmapStreamKeepalive probe} a node's streams. Returns whether the probes can replace further
      * heartbeats.
      *
-     * @param idle whether to {@linkplain NetmapStreamKeepalive probe} the node's streams from now on
      * @param quiet whether the node accepts a stream that is silent between probes
      */
-    boolean onHeartbeat(NodeId node, boolean idle, boolean quiet) {
+    boolean requestProbes(NodeId node, boolean quiet) {
         boolean alive = false;
         for (NetmapStream stream : limiter.ownedBy(node.text())) {
-            alive |= stream.prober().onHeartbeat(idle, quiet, System.nanoTime());
+            alive |= stream.prober().renewLease(quiet, System.nanoTime());
         }
         return alive;
     }

@@ -165,8 +165,9 @@ final class NodeResource {
             reportExitSubnets = member.node().routing().approved().stream().anyMatch(route -> route.length() == 0)
                     && hasFeatureLevel(FeatureLevels.EXIT_SUBNETS);
             // Subnet routers and gateways receive monitoring assignments only in heartbeat responses.
-            idleGranted = broadcaster.onHeartbeat(
-                    node, idleRequested && !RouteFailoverPlanner.mayNeedMonitoring(member.node()), quiet);
+            idleGranted = idleRequested
+                    && !RouteFailoverPlanner.mayNeedMonitoring(member.node())
+                    && broadcaster.requestProbes(node, quiet);
             // A TLS handshake for each heartbeat of an idle node would cost more than all the rest.
             exchange.request().connection().keepOpenFor(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL);
         }

@@ -407,6 +407,8 @@ class NetmapStreamResourceTest {
         try (NetmapStreamReader watch = new NetmapStreamReader(client)) {
             watch.nextNetmap();
             await().until(requestIdle);
+            // A copy that was meant for a second manager must not end the probes.
+            assertEquals(200, client.send("POST", "/v1/heartbeat", heartbeat).status());
 
             manager.clock.advance(NodePresenceTracker.OFFLINE_AFTER);
             await().atMost(Duration.ofSeconds(30))

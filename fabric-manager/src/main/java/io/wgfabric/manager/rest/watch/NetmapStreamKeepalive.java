@@ -21,7 +21,7 @@ public final class NetmapStreamKeepalive {
 
     private final Supplier<BooleanSupplier> sendProbe;
 
-    /** The time of the node's last request for keepalive pings. Null if its latest heartbeat requested none. */
+    /** The time of the node's last request for keepalive pings. Null before the first. */
     private @Nullable Long requestedAt;
 
     /** Whether the node accepts a stream that is silent between probes. */
@@ -39,15 +39,16 @@ public final class NetmapStreamKeepalive {
     }
 
     /**
-     * Records a heartbeat and returns whether the node may lower its heartbeat rate. It must have asked to, and have
-     * answered a recent liveness probe.
+     * Starts or continues probing for one {@link #LEASE}. Returns whether the node may lower its heartbeat rate, which
+     * requires that it has answered a recent probe. Nothing ends a lease early, because heartbeats can arrive out of
+     * order: a copy for a second manager may reach this one under another address.
      *
      * @param quietRequested whether the node accepts a stream that is silent between probes
      */
-    public synchronized boolean onHeartbeat(boolean idle, boolean quietRequested, long now) {
+    public synchronized boolean renewLease(boolean quietRequested, long now) {
         quiet = quietRequested;
-        requestedAt = idle ? (Long) now : null;
-        return idle && lastAckedSentAt != null && now - lastAckedSentAt < 2 * INTERVAL_NANOS;
+        requestedAt = now;
+        return lastAckedSentAt != null && now - lastAckedSentAt < 2 * INTERVAL_NANOS;
     }
 
     /** Returns whether the keepalive lines that accompany the probes are the only ones that the node needs. */

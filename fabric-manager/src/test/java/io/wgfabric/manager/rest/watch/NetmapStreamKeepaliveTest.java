@@ -33,35 +33,31 @@ class NetmapStreamKeepaliveTest {
 
     @Test
     void doesNotProbeUnlessRequested() {
-        assertFalse(prober.onHeartbeat(false, true, now));
         advanceSeconds(20);
         assertEquals(0, sent);
     }
 
     @Test
     void acknowledgedProbeAllowsIdleAndProvesLivenessAtSendTime() {
-        assertFalse(prober.onHeartbeat(true, true, now));
+        assertFalse(prober.renewLease(true, now));
         advanceSeconds(12);
-        assertTrue(prober.onHeartbeat(true, true, now));
+        assertTrue(prober.renewLease(true, now));
         assertEquals(List.of(0L, 5L, 10L), aliveAtSeconds);
-        assertFalse(prober.onHeartbeat(false, true, now));
-        advanceSeconds(12);
-        assertEquals(3, sent);
     }
 
     @Test
     void unacknowledgedProbeDoesNotProveLiveness() {
-        assertFalse(prober.onHeartbeat(true, true, now));
+        assertFalse(prober.renewLease(true, now));
         advanceSeconds(2);
         responsive = false;
         advanceSeconds(10);
-        assertFalse(prober.onHeartbeat(true, true, now));
+        assertFalse(prober.renewLease(true, now));
         assertEquals(List.of(0L), aliveAtSeconds);
     }
 
     @Test
     void stopsProbingWhenHeartbeatsStop() {
-        assertFalse(prober.onHeartbeat(true, true, now));
+        assertFalse(prober.renewLease(true, now));
         advanceSeconds(Duration.ofMinutes(5).toSeconds());
         assertEquals(100, aliveAtSeconds.get(aliveAtSeconds.size() - 1));
     }

@@ -227,7 +227,7 @@ class NetmapStreamTest {
     void onlyANodeThatAskedForAQuietStreamIsToldOfLongerSilence() {
         for (boolean quiet : new boolean[] {false, true}) {
             NetmapStream stream = newStream(position(1));
-            assertFalse(stream.prober().onHeartbeat(true, quiet, System.nanoTime()));
+            assertFalse(stream.prober().renewLease(quiet, System.nanoTime()));
             keepAlive(stream, 1, 0);
             drain();
         }
@@ -235,15 +235,14 @@ class NetmapStreamTest {
     }
 
     @Test
-    void streamStopsBeingQuietWhenTheNodeIsNoLongerIdle() {
+    void streamStopsBeingQuietWhenTheLeaseExpires() {
         NetmapStream stream = newStream(position(1));
-        assertFalse(stream.prober().onHeartbeat(true, true, System.nanoTime()));
+        assertFalse(stream.prober().renewLease(true, System.nanoTime()));
         keepAlive(stream, 1, 0);
         drain();
-        assertFalse(stream.prober().onHeartbeat(false, false, System.nanoTime()));
-        keepAlive(stream, 2, 5);
+        keepAlive(stream, 2, Math.toIntExact(NetmapStreamKeepalive.LEASE.toSeconds()));
         drain();
-        keepAlive(stream, 3, 2);
+        keepAlive(stream, 3, Math.toIntExact(NetmapStreamKeepalive.LEASE.toSeconds()) + 2);
         assertEquals(List.of("{\"ping\":1,\"next\":5}", "{\"ping\":2}", "{\"ping\":3}"), received);
     }
 
