@@ -8,7 +8,6 @@ import io.wgfabric.core.netmap.PublishedNetmap;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -31,7 +30,7 @@ public final class IdleNodeUpdateScheduler {
     public static final class Deferral {
         private final PublishedNetmap latest;
         private final long untilNanos;
-        private final Map<PublishedNetmap, Optional<Set<NodeId>>> changesByBase = new IdentityHashMap<>();
+        private final IdentityHashMap<PublishedNetmap, Optional<Set<NodeId>>> changesByBase = new IdentityHashMap<>();
 
         private Deferral(PublishedNetmap latest, long untilNanos) {
             this.latest = latest;
