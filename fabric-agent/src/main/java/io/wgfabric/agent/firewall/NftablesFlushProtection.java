@@ -7,6 +7,7 @@ import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,10 +35,14 @@ final class NftablesFlushProtection {
     /** Without a home directory, nft neither loads that history nor saves it to {@code ~/.nft.history}. */
     private static final String COMMAND = "HOME=/dev/null exec nft -i >/dev/null 2>&1";
 
+    /** How long nft may take to apply commands. A copy is not verified meanwhile. */
+    private static final Duration APPLY_TIME = Duration.ofSeconds(2);
+
     private final ProcessRunner runner;
     private final Map<String, NftablesRuleset> copies = new HashMap<>();
     private @Nullable Process nft;
     private long obsoleteBytes;
+    private long sentAtNanos;
 
     NftablesFlushProtection(ProcessRunner runner) {
         this.runner = runner;
@@ -72,7 +77,8 @@ final class NftablesFlushProtection {
      */
     void verify(String table, BiPredicate<String, NftablesRuleset> hasRules) {
         NftablesRuleset rules = copies.get(table);
-        if (rules != null && !hasRules.test(table + COPY_SUFFIX, rules)) {
+        boolean applied = System.nanoTime() - sentAtNanos > APPLY_TIME.toNanos();
+        if (rules != null && applied && !hasRules.test(table + COPY_SUFFIX, rules)) {
             forget(table);
         }
     }
@@ -133,6 +139,7 @@ final class NftablesFlushProtection {
             OutputStream stdin = process.getOutputStream();
             stdin.write((commands.replace('\n', ';') + "\n").getBytes(StandardCharsets.US_ASCII));
             stdin.flush();
+            sentAtNanos = System.nanoTime();
         } catch (IOException | NetworkConfigException e) {
             String message = "Cannot protect the firewall rules against ''nft flush ruleset'' by other programs: {0}";
             LOGGER.log(Level.DEBUG, message, e.getMessage());
