@@ -15,6 +15,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpResponse.BodySubscribers;
+import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -54,7 +55,7 @@ public final class ControlPlaneClient implements AutoCloseable {
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
-    private static final int MAX_RESPONSE_BYTES = 64 << 20;
+    private static final int MAX_RESPONSE_BYTES = 16 << 20;
     private static final int MAX_ERROR_BYTES = 64 << 10;
 
     private final ManagerAddressList managers;
@@ -381,8 +382,10 @@ public final class ControlPlaneClient implements AutoCloseable {
         try (body) {
             return body.read(request.timeout().orElseThrow());
         } catch (IOException e) {
-            // The connection may be dead, and the JDK would keep using it.
-            client.discardConnections();
+            if (e instanceof HttpTimeoutException) {
+                // The connection may be dead, and the JDK would keep using it.
+                client.discardConnections();
+            }
             throw ControlPlaneException.unreachable(manager, e);
         } catch (InterruptedException e) {
             throw interrupted(e);

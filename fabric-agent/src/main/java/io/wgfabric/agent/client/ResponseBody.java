@@ -30,9 +30,9 @@ final class ResponseBody implements BodySubscriber<Closeable>, Closeable {
     }
 
     /**
-     * Waits for the whole body.
+     * Waits for the whole body. Checks for progress once per timeout, so noticing a stall takes up to two.
      *
-     * @throws IOException if the transfer fails, exceeds the size limit, or makes no progress within one timeout
+     * @throws IOException if the transfer fails, exceeds the size limit, or stalls
      */
     byte[] read(Duration timeout) throws IOException, InterruptedException {
         while (true) {
@@ -43,7 +43,7 @@ final class ResponseBody implements BodySubscriber<Closeable>, Closeable {
                 throw new IOException(e.getCause());
             } catch (TimeoutException e) {
                 if (received.size() == size) {
-                    throw new HttpTimeoutException("the response is incomplete");
+                    throw new HttpTimeoutException("timed out reading the response body");
                 }
             }
         }

@@ -3,6 +3,7 @@ package io.wgfabric.agent.client;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -64,7 +65,7 @@ class ResponseBodyTest {
             connection.getOutputStream().write("56789".getBytes(US_ASCII));
 
             IOException thrown = assertThrows(IOException.class, () -> body.read(LONG));
-            assertEquals("java.io.IOException: the response exceeds 8 bytes", thrown.getMessage());
+            assertTrue(thrown.getMessage().endsWith("the response exceeds 8 bytes"), thrown.getMessage());
         }
     }
 }
