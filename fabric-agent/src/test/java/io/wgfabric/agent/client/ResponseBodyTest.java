@@ -65,7 +65,7 @@ class ResponseBodyTest {
             connection.getOutputStream().write("56789".getBytes(US_ASCII));
 
             IOException thrown = assertThrows(IOException.class, () -> body.read(LONG));
-            assertTrue(thrown.getMessage().endsWith("the response exceeds 8 bytes"), thrown.getMessage());
+            assertTrue(thrown.toString().endsWith("the response exceeds 8 bytes"), thrown::toString);
         }
     }
 }
