@@ -419,9 +419,9 @@ public final class ControlPlaneClient implements AutoCloseable {
                     request(secondary, "POST", path, body, UUID.randomUUID().toString(), timeout);
             ManagerHttpClient client = clients.get(secondary, isSlow());
             var unused = client.sendAsync(request, BodyHandlers.discarding()).whenComplete((response, failure) -> {
+                clients.recordAttempt(secondary, client, failure == null);
                 if (failure != null) {
                     secondaryFailures.incrementAndGet();
-                    clients.recordAttempt(secondary, client, false);
                 }
             });
         }
