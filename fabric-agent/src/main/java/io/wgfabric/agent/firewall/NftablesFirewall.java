@@ -127,6 +127,7 @@ public final class NftablesFirewall {
         }
         long currentCount = changeCount.get();
         changeFilter.expect(table, rules.revision());
+        // Replacing the table also undoes any modification by another program.
         var unused = changeFilter.takeModified(table);
         String error = replace(table, rules);
         tables.put(table, new TableState(rules, error, currentCount, System.nanoTime()));
