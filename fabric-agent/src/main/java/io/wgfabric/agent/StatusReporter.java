@@ -325,7 +325,7 @@ final class StatusReporter {
                     suppressor.count() / SECONDARY_ROTATION_PERIOD, heartbeatPath(), heartbeat, RESPONSE_TIMEOUT);
         }
         suppressor.recordSent();
-        String path = idleStatus == null ? heartbeatPath() : heartbeatPath() + "&rest=true&quiet=true";
+        String path = idleStatus == null ? heartbeatPath() : heartbeatPath() + "&rest=true&quiet=true&idleProbes=true";
         String body = target.call("POST", path, heartbeat, String.class, RESPONSE_TIMEOUT);
         lastContact = clock.instant();
         if (warnedUnreachable) {

@@ -57,7 +57,9 @@ public final class NodeJoinService {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-    private static final Duration REPLACEMENT_TIMEOUT = NodePresenceTracker.OFFLINE_AFTER.plusSeconds(2);
+    private static final Duration REPLACEMENT_TIMEOUT = NodePresenceTracker.OFFLINE_AFTER
+            .plus(NodePresenceTracker.IDLE_PROBE_INTERVAL)
+            .plusSeconds(2);
 
     private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;

@@ -32,11 +32,11 @@ public final class NetmapStreamClient implements AutoCloseable {
     /** How long the stream may be silent before the manager is considered dead. Managers send a keepalive every 2 s. */
     static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The timeout after a keepalive that announces a longer silence. */
-    static final Duration QUIET_READ_TIMEOUT = NodePresenceTracker.PROBE_INTERVAL.plusMillis(1_500);
+    /** How late a line may be after a keepalive that announces a longer silence. */
+    private static final Duration ANNOUNCED_SILENCE_MARGIN = Duration.ofMillis(1_500);
 
-    /** The field of such a keepalive line. Managers send it only to a node that has asked for a quiet stream. */
-    private static final String QUIET_FIELD = "\"next\":";
+    /** The last field of such a line, in seconds. Managers send it only to a node that has asked for it. */
+    private static final String SILENCE_FIELD = "\"next\":";
 
     /** The prefix of a keepalive line. Most lines are keepalives and need no parsing. */
     private static final String KEEPALIVE_PREFIX = "{\"ping\":";
@@ -207,7 +207,7 @@ public final class NetmapStreamClient implements AutoCloseable {
 
     private boolean dispatch(String text) throws IOException {
         if (text.startsWith(KEEPALIVE_PREFIX)) {
-            readTimeout = text.contains(QUIET_FIELD) ? QUIET_READ_TIMEOUT : READ_TIMEOUT;
+            readTimeout = readTimeoutAfter(text);
             return true;
         }
         if (SignedNetmapDelta.hasDeltaFraming(text)) {
@@ -234,6 +234,17 @@ public final class NetmapStreamClient implements AutoCloseable {
             var unused = listener.onRejected("node-" + event.gone().split(":", 2)[0], event.gone(), event.asOf());
         }
         return true;
+    }
+
+    /** Returns the timeout that follows a keepalive line. A manager cannot extend it beyond the idle probe interval. */
+    static Duration readTimeoutAfter(String keepalive) {
+        int field = keepalive.indexOf(SILENCE_FIELD);
+        if (field < 0) {
+            return READ_TIMEOUT;
+        }
+        long seconds = Long.parseLong(keepalive, field + SILENCE_FIELD.length(), keepalive.length() - 1, 10);
+        return ANNOUNCED_SILENCE_MARGIN.plusSeconds(
+                Math.min(seconds, NodePresenceTracker.IDLE_PROBE_INTERVAL.toSeconds()));
     }
 
     /** Returns the reason in a manager's message about a quarantine or removal, without the leading status. */

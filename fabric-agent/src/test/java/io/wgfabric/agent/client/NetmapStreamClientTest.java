@@ -32,6 +32,14 @@ class NetmapStreamClientTest {
     }
 
     @Test
+    void readTimeoutFollowsTheAnnouncedSilenceUpToALimit() {
+        assertEquals(Duration.ofSeconds(5), NetmapStreamClient.readTimeoutAfter("{\"ping\":7}"));
+        assertEquals(Duration.ofMillis(6_500), NetmapStreamClient.readTimeoutAfter("{\"ping\":7,\"next\":5}"));
+        assertEquals(Duration.ofMillis(9_500), NetmapStreamClient.readTimeoutAfter("{\"ping\":7,\"next\":8}"));
+        assertEquals(Duration.ofMillis(9_500), NetmapStreamClient.readTimeoutAfter("{\"ping\":7,\"next\":3600}"));
+    }
+
+    @Test
     void reopenAbortsConnectToUnresponsiveManager() throws Exception {
         NetmapStreamClient.Listener noopListener = (NetmapStreamClient.Listener) Proxy.newProxyInstance(
                 NetmapStreamClient.class.getClassLoader(),

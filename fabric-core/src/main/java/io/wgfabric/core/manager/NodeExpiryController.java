@@ -78,7 +78,7 @@ final class NodeExpiryController {
     /**
      * Removes an ephemeral node whose grace period has elapsed. The period starts at the last heartbeat that any
      * manager received, but not before this manager became leader, since it may not have the others' gossip yet.
-     * Quarantined nodes are kept for an operator to inspect.
+     * A node that is only suspect is kept, and so is a quarantined one, for an operator to inspect.
      */
     private void removeIfOffline(Node node, Instant leaderStart) {
         Instant now = presence.now();
@@ -89,7 +89,7 @@ final class NodeExpiryController {
         Instant silentSince = Collections.max(List.of(
                 presence.silentSince(node.id()), leaderStart, lastQuarantined.getOrDefault(node.id(), leaderStart)));
         Duration grace = node.gracePeriod();
-        if (Duration.between(silentSince, now).compareTo(grace) >= 0) {
+        if (Duration.between(silentSince, now).compareTo(grace) >= 0 && presence.isOffline(node.id())) {
             var unused = submitter.submit(
                     "ephemeral:" + node.id(),
                     new RemoveNode(node.id(), "ephemeral node offline for " + grace.toSeconds() + " s"));

@@ -230,9 +230,10 @@ public final class RouteFailoverPlanner {
     }
 
     private boolean isSilent(Node node) {
-        Duration limit = forwardingReport(node).isPresent() ? SILENT_AFTER : NodePresenceTracker.OFFLINE_AFTER;
-        return presence.silence(node.id()).compareTo(limit) >= 0
-                || presence.tunnelDownReason(node.id()).isPresent();
+        boolean overdue = forwardingReport(node).isPresent()
+                ? presence.silence(node.id()).compareTo(SILENT_AFTER) >= 0
+                : presence.isOffline(node.id());
+        return overdue || presence.tunnelDownReason(node.id()).isPresent();
     }
 
     private List<NodeId> liveGateways() {

@@ -10,6 +10,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,11 +32,18 @@ public final class NodePresenceTracker {
     public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * How often a manager probes the netmap stream of an idle node. If that manager fails before it has shared a
-     * result, the node must reach another one within {@link #OFFLINE_AFTER} of the previous probe. That time has to cover
-     * two intervals, the margin of the node's read timeout, a reconnect and a round of gossip.
+     * How often a manager probes the netmap stream of a node that skips heartbeats. If that manager fails before it has
+     * shared a result, the node must reach another one within {@link #OFFLINE_AFTER} of the previous probe. That time
+     * has to cover two intervals, the margin of the node's read timeout, a reconnect and a round of gossip.
      */
     public static final Duration PROBE_INTERVAL = Duration.ofSeconds(5);
+
+    /**
+     * The probe interval of a node without an active tunnel. A result reaches all managers within
+     * {@link #SUSPECT_AFTER} of the previous one. Two intervals exceed {@link #OFFLINE_AFTER}, so the loss of a manager
+     * extends the {@linkplain #offlineAt deadline} by one.
+     */
+    public static final Duration IDLE_PROBE_INTERVAL = Duration.ofSeconds(8);
 
     /**
      * The heartbeat interval of an idle node, whose manager probes its netmap stream instead. A second manager gets a
@@ -51,12 +60,14 @@ public final class NodePresenceTracker {
     public static final Duration FAILOVER_HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
     /** The time without a heartbeat after which a node is suspected of being offline. */
     public static final Duration SUSPECT_AFTER = Duration.ofSeconds(11);
-    /** The time without a heartbeat after which a node is offline. Chosen so that all managers notice in 15 s. */
+    /** The time without a heartbeat after which a node is offline, unless {@link #offlineAt} extends it. */
     public static final Duration OFFLINE_AFTER = Duration.ofSeconds(14);
 
     private static final int HEARTBEATS_PER_DATAGRAM = 400;
 
     private static final int REPORTING_NODES_PER_DATAGRAM = 500;
+
+    private static final byte[] SUSPECTS_PREFIX = {'{', '"', 's', 'u'};
 
     public enum Status {
         ONLINE,
@@ -105,6 +116,15 @@ public final class NodePresenceTracker {
             nodes = List.copyOf(nodes);
         }
     }
+
+    /** A manager's statement that it has no recent evidence of these idle nodes. Older managers drop it. */
+    record SuspectsDatagram(List<NodeId> suspects) {
+        SuspectsDatagram {
+            suspects = List.copyOf(suspects);
+        }
+    }
+
+    private record Suspicion(String manager, NodeId node) {}
 
     /** Tunnel status reports and their arrival time by this manager's clock. */
     private record TimedTunnelReports(Instant at, List<TunnelStatus> pairs) {}
@@ -167,6 +187,12 @@ public final class NodePresenceTracker {
     private final TunnelStatusTable pairs;
 
     private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
+
+    /** When each of the other managers last sent a datagram, by Raft member ID. */
+    private final Map<String, Instant> lastGossip = new ConcurrentHashMap<>();
+
+    /** When another manager last reported a node as suspect. */
+    private final Map<Suspicion, Instant> suspicions = new ConcurrentHashMap<>();
 
     private final InstantSource clock;
     private final Instant startedAt;
@@ -262,7 +288,7 @@ public final class NodePresenceTracker {
     public Status status(NodeId node) {
         boolean seen = heartbeats.containsKey(node);
         Duration silence = silence(node);
-        if (silence.compareTo(OFFLINE_AFTER) >= 0 || tunnelDownReason(node).isPresent()) {
+        if (isOffline(node) || tunnelDownReason(node).isPresent()) {
             return Status.OFFLINE;
         }
         return seen && silence.compareTo(SUSPECT_AFTER) < 0 ? Status.ONLINE : Status.SUSPECT;
@@ -282,7 +308,31 @@ public final class NodePresenceTracker {
 
     /** Returns whether a node has stopped sending heartbeats. */
     public boolean isOffline(NodeId node) {
-        return silence(node).compareTo(OFFLINE_AFTER) >= 0;
+        return silence(node).compareTo(OFFLINE_AFTER) >= 0 && !clock.instant().isBefore(offlineAt(node));
+    }
+
+    /**
+     * Returns when a node counts as offline if it stays silent. That is {@link #OFFLINE_AFTER} its last heartbeat. An
+     * idle node gets one {@link #IDLE_PROBE_INTERVAL} more until the other managers have confirmed its silence, because
+     * one of them may have failed to share the answer to a probe.
+     */
+    public Instant offlineAt(NodeId node) {
+        Instant deadline = silentSince(node).plus(OFFLINE_AFTER);
+        return last(node).filter(last -> awaitsConfirmation(node, last)).isPresent()
+                ? deadline.plus(IDLE_PROBE_INTERVAL)
+                : deadline;
+    }
+
+    /** Managers that had already been lost before the node's last heartbeat are not awaited. Nor is the node itself. */
+    private boolean awaitsConfirmation(NodeId node, LastHeartbeat last) {
+        Instant lostBefore = last.at().minus(OFFLINE_AFTER);
+        return last.heartbeat().hasOnlyIdlePairs()
+                && lastGossip.entrySet().stream()
+                        .filter(manager -> manager.getValue().isAfter(lostBefore))
+                        .map(Map.Entry::getKey)
+                        .filter(manager -> !manager.equals(node.text()))
+                        .map(manager -> suspicions.get(new Suspicion(manager, node)))
+                        .anyMatch(reportedAt -> reportedAt == null || reportedAt.isBefore(last.at()));
     }
 
     /**
@@ -309,11 +359,14 @@ public final class NodePresenceTracker {
         pendingPairGossip.keySet().removeIf(node -> !isMember.test(node));
         deviceSessions.keySet().removeIf(node -> !isMember.test(node));
         pairs.retain(isMember);
+        Instant expiry = clock.instant().minus(OFFLINE_AFTER.multipliedBy(2).plus(IDLE_PROBE_INTERVAL));
+        lastGossip.values().removeIf(expiry::isAfter);
+        suspicions.values().removeIf(expiry::isAfter);
     }
 
     /**
      * Forwards newly received node heartbeats to the other managers. A newly started manager also requests all
-     * heartbeats that the others know.
+     * heartbeats that the others know. It also reports the idle nodes that are suspect.
      */
     public void gossip(ReplicatedLog log) {
         Instant now = clock.instant();
@@ -337,6 +390,25 @@ public final class NodePresenceTracker {
             log.broadcast(encode(batch));
         }
         gossipPairs(log, now);
+        gossipSuspects(log, now);
+    }
+
+    /** Omits nodes last heard before this manager started, because its previous process may have known more. */
+    private void gossipSuspects(ReplicatedLog log, Instant now) {
+        Instant from = Collections.max(List.of(now.minus(OFFLINE_AFTER), startedAt));
+        Instant until = now.minus(SUSPECT_AFTER);
+        List<NodeId> suspects = new ArrayList<>();
+        heartbeats.forEach((node, last) -> {
+            if (last.at().isAfter(from)
+                    && !last.at().isAfter(until)
+                    && last.heartbeat().hasOnlyIdlePairs()) {
+                suspects.add(node);
+            }
+        });
+        for (int start = 0; start < suspects.size(); start += REPORTING_NODES_PER_DATAGRAM) {
+            int end = Math.min(start + REPORTING_NODES_PER_DATAGRAM, suspects.size());
+            log.broadcast(encode(new SuspectsDatagram(suspects.subList(start, end))));
+        }
     }
 
     private void gossipPairs(ReplicatedLog log, Instant now) {
@@ -363,6 +435,11 @@ public final class NodePresenceTracker {
 
     /** Merges heartbeats from another manager, dropping malformed ones. An empty list requests the full table. */
     public void onGossip(String sender, byte[] datagram) {
+        lastGossip.put(sender, clock.instant());
+        if (Arrays.mismatch(datagram, SUSPECTS_PREFIX) == SUSPECTS_PREFIX.length) {
+            onSuspectGossip(sender, datagram);
+            return;
+        }
         if (datagram.length > 0 && datagram[0] == '{') {
             onPairGossip(datagram);
             return;
@@ -385,6 +462,19 @@ public final class NodePresenceTracker {
             String by = entry.by() == null ? sender : entry.by();
             var unused = merge(entry.node(), new LastHeartbeat(at, since, by, entry.from(), entry.heartbeat()));
         }
+    }
+
+    private void onSuspectGossip(String sender, byte[] datagram) {
+        SuspectsDatagram batch;
+        try {
+            batch = Json.mapper().readValue(datagram, SuspectsDatagram.class);
+        } catch (JacksonException | IllegalArgumentException e) {
+            return;
+        }
+        Instant now = clock.instant();
+        batch.suspects().stream()
+                .filter(this::isKnown)
+                .forEach(node -> suspicions.put(new Suspicion(sender, node), now));
     }
 
     private void onPairGossip(byte[] datagram) {

@@ -138,6 +138,20 @@ class NodeExpiryAndRotationTest {
     }
 
     @Test
+    void keepsEphemeralNodeWhileALostManagerMayHaveHeardFromIt() {
+        joinEphemeral(ClusterLimits.MIN_EPHEMERAL_GRACE);
+        presence.recordHeartbeat(
+                NODE,
+                new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, List.of())
+                        .withOnDemand(true));
+        presence.onGossip("lost", new byte[] {'[', ']'});
+        advance(Duration.ofSeconds(21));
+        assertTrue(isMember());
+        advance(Duration.ofSeconds(1));
+        assertFalse(isMember());
+    }
+
+    @Test
     void newNodeGetsFullGracePeriod() {
         advance(GRACE.multipliedBy(2));
         joinEphemeral(null);

@@ -10,7 +10,9 @@ import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 
 class NodePresenceTrackerTest {
@@ -117,6 +119,87 @@ class NodePresenceTrackerTest {
         }
         assertEquals(Status.OFFLINE, presence.status(NODE));
         assertEquals("m1", managers.receiver.last(NODE).orElseThrow().by());
+    }
+
+    private static Heartbeat idleHeartbeat() {
+        return new Heartbeat(1, Revision.ZERO, Revision.ZERO, "0", "kernel", 0, null, null, null, null, null, List.of())
+                .withOnDemand(true);
+    }
+
+    /**
+     * Returns after how many seconds a second manager reports a node offline.
+     *
+     * @param firstManager runs once per second, and returns whether the gossip of {@link #presence} is delivered
+     */
+    private int secondsUntilOffline(Heartbeat last, String firstManagerId, IntPredicate firstManager) {
+        NodePresenceTracker second = new NodePresenceTracker(clock);
+        // A newly started manager would keep requesting the full table.
+        now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
+        presence.recordHeartbeat(NODE, last);
+        for (int seconds = 0; seconds < 60; seconds++) {
+            boolean delivered = firstManager.test(seconds);
+            presence.gossip(ReplicatedLogStub.create(datagram -> {
+                if (delivered) {
+                    second.onGossip(firstManagerId, datagram);
+                }
+            }));
+            second.retain(node -> true);
+            if (second.status(NODE) == Status.OFFLINE) {
+                return seconds;
+            }
+            assertEquals(seconds < 11 ? Status.ONLINE : Status.SUSPECT, second.status(NODE));
+            now = now.plusSeconds(1);
+        }
+        throw new AssertionError("the node never went offline");
+    }
+
+    @Test
+    void idleNodeGoesOfflineOnTimeWhileItsManagerRuns() {
+        assertEquals(14, secondsUntilOffline(idleHeartbeat(), "m1", seconds -> true));
+    }
+
+    @Test
+    void idleNodeGetsAnotherProbeIntervalWhenAManagerIsLost() {
+        assertEquals(22, secondsUntilOffline(idleHeartbeat(), "m1", seconds -> seconds < 8));
+    }
+
+    @Test
+    void idleNodeGetsAnotherProbeIntervalWhenOneProbeResultIsLost() {
+        IntPredicate losesResult = seconds -> {
+            if (seconds == 8) {
+                presence.confirmAlive(NODE, Duration.ZERO);
+            }
+            presence.recordHeartbeat(NodeId.of(2), heartbeat(1));
+            return seconds != 8 && seconds < 16;
+        };
+        assertEquals(22, secondsUntilOffline(idleHeartbeat(), "m1", losesResult));
+    }
+
+    @Test
+    void lostManagerExtendsNeitherItsOwnDeadlineNorThatOfAnActiveNode() {
+        assertEquals(14, secondsUntilOffline(idleHeartbeat(), NODE.text(), seconds -> seconds < 8));
+        assertEquals(14, secondsUntilOffline(heartbeat(1), "m1", seconds -> seconds < 8));
+    }
+
+    @Test
+    void restartedManagerDoesNotConfirmEarlierSilence() {
+        presence.recordHeartbeat(NODE, idleHeartbeat());
+        now = now.plusSeconds(10);
+        NodePresenceTracker restarted = new NodePresenceTracker(clock);
+        presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m2", datagram)));
+        now = now.plusSeconds(2);
+        restarted.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m1", datagram)));
+        presence.onGossip("m1", new byte[] {'[', ']'});
+        now = now.plusSeconds(2);
+        assertEquals(Status.SUSPECT, presence.status(NODE));
+    }
+
+    @Test
+    void managerThatWasLostEarlierDoesNotExtendDeadlines() {
+        presence.onGossip("m1", new byte[] {'[', ']'});
+        now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
+        presence.recordHeartbeat(NODE, idleHeartbeat());
+        assertEquals(now.plus(NodePresenceTracker.OFFLINE_AFTER), presence.offlineAt(NODE));
     }
 
     @Test

@@ -152,13 +152,11 @@ public final class NetmapUpdateSender implements AutoCloseable {
     /**
      * Asks to {@linkplain NetmapStreamKeepalive probe} a node's streams. Returns whether the probes can replace further
      * heartbeats.
-     *
-     * @param quiet whether the node accepts a stream that is silent between probes
      */
-    boolean requestProbes(NodeId node, boolean quiet) {
+    boolean requestProbes(NodeId node, NetmapStreamKeepalive.Mode mode) {
         boolean alive = false;
         for (NetmapStream stream : limiter.ownedBy(node.text())) {
-            alive |= stream.prober().renewLease(quiet, System.nanoTime());
+            alive |= stream.prober().renewLease(mode, System.nanoTime());
         }
         return alive;
     }

@@ -44,6 +44,7 @@ import io.wgfabric.manager.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.watch.NetmapStreamKeepalive;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
@@ -167,7 +168,7 @@ final class NodeResource {
             // Subnet routers and gateways receive monitoring assignments only in heartbeat responses.
             idleGranted = idleRequested
                     && !RouteFailoverPlanner.mayNeedMonitoring(member.node())
-                    && broadcaster.requestProbes(node, quiet);
+                    && broadcaster.requestProbes(node, keepaliveMode(exchange, heartbeat));
             // A TLS handshake for each heartbeat of an idle node would cost more than all the rest.
             exchange.request().connection().keepOpenFor(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL);
         }
@@ -182,6 +183,13 @@ final class NodeResource {
                         staticPeers,
                         hasFeatureLevel(FeatureLevels.ON_DEMAND) ? true : null,
                         hasFeatureLevel(FeatureLevels.MIGRATION) ? true : null));
+    }
+
+    private static NetmapStreamKeepalive.Mode keepaliveMode(RestExchange exchange, Heartbeat heartbeat) {
+        if (exchange.booleanParam("idleProbes") && heartbeat.hasOnlyIdlePairs()) {
+            return NetmapStreamKeepalive.Mode.IDLE;
+        }
+        return exchange.booleanParam("quiet") ? NetmapStreamKeepalive.Mode.QUIET : NetmapStreamKeepalive.Mode.DEFAULT;
     }
 
     private boolean hasFeatureLevel(int level) {

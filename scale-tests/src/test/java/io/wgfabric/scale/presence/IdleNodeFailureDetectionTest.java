@@ -61,6 +61,14 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
         return names;
     }
 
+    private String lastSeen(FabricNode manager, FabricNode node) {
+        return cluster.restClient()
+                .get(manager, "/v1/nodes/" + node.name())
+                .orElseThrow()
+                .required("lastSeen")
+                .asString();
+    }
+
     private boolean allOnline() {
         return nodesWithStatus(cluster.managers(), status -> !status.equals("online"))
                 .isEmpty();
@@ -125,6 +133,12 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
         // The peers watch the manager through which they joined.
         FabricNode lostManager = cluster.managers().get(0);
         List<FabricNode> survivors = cluster.managers().subList(1, 3);
+        await("all nodes to be online", this::allOnline);
+        // The worst moment: the peers have just answered a probe that the other managers do not know about.
+        FabricNode idlePeer = peers.get(PEERS - 1);
+        String lastSeen = lastSeen(lostManager, idlePeer);
+        Await.until(
+                "a probe to be answered", () -> !lastSeen(lostManager, idlePeer).equals(lastSeen));
         lostManager.disconnect();
         Set<String> offline = new TreeSet<>();
         boolean peerWentOffline = Await.poll(NodePresenceTracker.OFFLINE_AFTER.multipliedBy(2), () -> {

@@ -2,7 +2,6 @@ package io.wgfabric.manager.rest.watch;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.manager.http.RestResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -207,7 +206,7 @@ public final class NetmapStream {
      */
     public void keepAlive(Revision revision, long now, Consumer<Duration> onAlive) {
         boolean probing = prober.tick(now, onAlive);
-        Duration silence = prober.isQuiet(now) ? NodePresenceTracker.PROBE_INTERVAL : PING_INTERVAL;
+        Duration silence = prober.maxSilence(now);
         synchronized (this) {
             if (writing || (!probing && now - progressNanos < announcedSilence.toNanos())) {
                 return;

@@ -17,15 +17,32 @@ public final class NetmapStreamKeepalive {
     static final Duration LEASE =
             NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.plus(NodePresenceTracker.HEARTBEAT_INTERVAL);
 
-    private static final long INTERVAL_NANOS = NodePresenceTracker.PROBE_INTERVAL.toNanos();
+    /** The keepalive and probe intervals that an agent supports. */
+    public enum Mode {
+        DEFAULT(NetmapStream.PING_INTERVAL, NodePresenceTracker.PROBE_INTERVAL),
+        /** The stream is silent between probes. */
+        QUIET(NodePresenceTracker.PROBE_INTERVAL, NodePresenceTracker.PROBE_INTERVAL),
+        /** Like {@link #QUIET}, with a longer probe interval. Only for a node without an active tunnel. */
+        IDLE(NodePresenceTracker.IDLE_PROBE_INTERVAL, NodePresenceTracker.IDLE_PROBE_INTERVAL);
+
+        private final Duration maxSilence;
+        private final long probeIntervalNanos;
+
+        Mode(Duration maxSilence, Duration probeInterval) {
+            this.maxSilence = maxSilence;
+            probeIntervalNanos = probeInterval.toNanos();
+        }
+    }
 
     private final Supplier<BooleanSupplier> sendProbe;
 
     /** The time of the node's last request for keepalive pings. Null before the first. */
     private @Nullable Long requestedAt;
 
-    /** Whether the node accepts a stream that is silent between probes. */
-    private boolean quiet;
+    private Mode requestedMode = Mode.DEFAULT;
+
+    /** When the node first asked for {@link #requestedMode}. */
+    private long modeRequestedAt;
 
     private @Nullable Long sentAt;
 
@@ -42,18 +59,24 @@ public final class NetmapStreamKeepalive {
      * Starts or continues probing for one {@link #LEASE}. Returns whether the node may lower its heartbeat rate, which
      * requires that it has answered a recent probe. Nothing ends a lease early, because heartbeats can arrive out of
      * order: a copy for a second manager may reach this one under another address.
-     *
-     * @param quietRequested whether the node accepts a stream that is silent between probes
      */
-    public synchronized boolean renewLease(boolean quietRequested, long now) {
-        quiet = quietRequested;
+    public synchronized boolean renewLease(Mode requested, long now) {
+        boolean answered = lastAckedSentAt != null && now - lastAckedSentAt < 2 * mode(now).probeIntervalNanos;
+        modeRequestedAt = requested == requestedMode ? modeRequestedAt : now;
+        requestedMode = requested;
         requestedAt = now;
-        return lastAckedSentAt != null && now - lastAckedSentAt < 2 * INTERVAL_NANOS;
+        return answered;
     }
 
-    /** Returns whether the keepalive lines that accompany the probes are the only ones that the node needs. */
-    synchronized boolean isQuiet(long now) {
-        return quiet && isRequested(now);
+    /** Returns the longest time that the stream may stay without a line. */
+    synchronized Duration maxSilence(long now) {
+        return (isRequested(now) ? mode(now) : Mode.DEFAULT).maxSilence;
+    }
+
+    /** The idle mode starts one probe later, so that the other managers first learn that the node is idle. */
+    private Mode mode(long now) {
+        boolean tooEarly = requestedMode == Mode.IDLE && now - modeRequestedAt < Mode.QUIET.probeIntervalNanos;
+        return tooEarly ? Mode.QUIET : requestedMode;
     }
 
     private boolean isRequested(long now) {
@@ -83,7 +106,8 @@ public final class NetmapStreamKeepalive {
             onAlive.accept(Duration.ofNanos(now - sentAt));
         }
         // All streams are probed in the same tick, so that the manager wakes and gossips once for all of them.
-        return sentAt == null || Math.floorDiv(now, INTERVAL_NANOS) != Math.floorDiv(sentAt, INTERVAL_NANOS);
+        long interval = mode(now).probeIntervalNanos;
+        return sentAt == null || Math.floorDiv(now, interval) != Math.floorDiv(sentAt, interval);
     }
 
     private synchronized void recordSent(BooleanSupplier probe, long now) {

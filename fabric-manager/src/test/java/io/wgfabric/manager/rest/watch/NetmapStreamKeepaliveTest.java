@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.manager.rest.watch.NetmapStreamKeepalive.Mode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,25 +40,36 @@ class NetmapStreamKeepaliveTest {
 
     @Test
     void acknowledgedProbeAllowsIdleAndProvesLivenessAtSendTime() {
-        assertFalse(prober.renewLease(true, now));
+        assertFalse(prober.renewLease(Mode.QUIET, now));
         advanceSeconds(12);
-        assertTrue(prober.renewLease(true, now));
+        assertTrue(prober.renewLease(Mode.QUIET, now));
         assertEquals(List.of(0L, 5L, 10L), aliveAtSeconds);
     }
 
     @Test
+    void idleNodeIsProbedLessOftenUntilItHasTraffic() {
+        assertFalse(prober.renewLease(Mode.IDLE, now));
+        assertEquals(Duration.ofSeconds(5), prober.maxSilence(now), "the other managers must be told first");
+        advanceSeconds(23);
+        assertEquals(Duration.ofSeconds(8), prober.maxSilence(now));
+        assertTrue(prober.renewLease(Mode.QUIET, now));
+        advanceSeconds(9);
+        assertEquals(List.of(0L, 8L, 16L, 23L, 25L, 30L), aliveAtSeconds);
+    }
+
+    @Test
     void unacknowledgedProbeDoesNotProveLiveness() {
-        assertFalse(prober.renewLease(true, now));
+        assertFalse(prober.renewLease(Mode.QUIET, now));
         advanceSeconds(2);
         responsive = false;
         advanceSeconds(10);
-        assertFalse(prober.renewLease(true, now));
+        assertFalse(prober.renewLease(Mode.QUIET, now));
         assertEquals(List.of(0L), aliveAtSeconds);
     }
 
     @Test
     void stopsProbingWhenHeartbeatsStop() {
-        assertFalse(prober.renewLease(true, now));
+        assertFalse(prober.renewLease(Mode.QUIET, now));
         advanceSeconds(Duration.ofMinutes(5).toSeconds());
         assertEquals(100, aliveAtSeconds.get(aliveAtSeconds.size() - 1));
     }

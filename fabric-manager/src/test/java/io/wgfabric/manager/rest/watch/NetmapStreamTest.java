@@ -17,6 +17,7 @@ import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.NetmapUpdateSender;
+import io.wgfabric.manager.rest.watch.NetmapStreamKeepalive.Mode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
@@ -225,19 +226,19 @@ class NetmapStreamTest {
 
     @Test
     void onlyANodeThatAskedForAQuietStreamIsToldOfLongerSilence() {
-        for (boolean quiet : new boolean[] {false, true}) {
+        for (Mode mode : Mode.values()) {
             NetmapStream stream = newStream(position(1));
-            assertFalse(stream.prober().renewLease(quiet, System.nanoTime()));
-            keepAlive(stream, 1, 0);
+            assertFalse(stream.prober().renewLease(mode, System.nanoTime()));
+            keepAlive(stream, 1, 5);
             drain();
         }
-        assertEquals(List.of("{\"ping\":1}", "{\"ping\":1,\"next\":5}"), received);
+        assertEquals(List.of("{\"ping\":1}", "{\"ping\":1,\"next\":5}", "{\"ping\":1,\"next\":8}"), received);
     }
 
     @Test
     void streamStopsBeingQuietWhenTheLeaseExpires() {
         NetmapStream stream = newStream(position(1));
-        assertFalse(stream.prober().renewLease(true, System.nanoTime()));
+        assertFalse(stream.prober().renewLease(Mode.QUIET, System.nanoTime()));
         keepAlive(stream, 1, 0);
         drain();
         keepAlive(stream, 2, Math.toIntExact(NetmapStreamKeepalive.LEASE.toSeconds()));
