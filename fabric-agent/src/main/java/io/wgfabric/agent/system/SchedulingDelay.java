@@ -44,28 +44,34 @@ public final class SchedulingDelay {
     public synchronized void record(long lateMillis) {
         delays[next] = lateMillis;
         next = (next + 1) % WINDOW;
+        boolean wasStarved = isStarved();
         evaluate();
-    }
-
-    private void evaluate() {
-        long[] sorted = delays.clone();
-        Arrays.sort(sorted);
-        long median = sorted[WINDOW / 2];
-        // Backing off lowers the delay, so the threshold for recovery is lower too.
-        boolean starved = median >= (isStarved() ? RECOVERED_MILLIS : STARVED_MILLIS);
-        if (starved && !isStarved()) {
+        if (isStarved() && !(wasStarved && logged)) {
             LOGGER.log(
                     logged ? Level.DEBUG : Level.INFO,
                     "Starved of CPU: timers fire {0} ms late. Failover is slower while this lasts",
-                    median);
+                    medianDelay());
             logged = true;
         }
+    }
+
+    private long medianDelay() {
+        long[] sorted = delays.clone();
+        Arrays.sort(sorted);
+        return sorted[WINDOW / 2];
+    }
+
+    private void evaluate() {
+        long median = medianDelay();
+        // Backing off lowers the delay, so the threshold for recovery is lower too.
+        boolean starved = median >= (isStarved() ? RECOVERED_MILLIS : STARVED_MILLIS);
         multiplier = starved ? Math.min(median / NORMAL_MILLIS, MAX_MULTIPLIER) : 1;
     }
 
     /**
      * Replaces the history by how long the calling thread has waited for a CPU so far, if that shows starvation. A
-     * program calls this from its main thread while it starts, before any timer has fired. Does nothing except on Linux.
+     * program calls this from its main thread while it starts, before any timer has fired. It logs nothing yet, so that
+     * a failed join prints only its error. Does nothing except on Linux.
      */
     public void recordStartup() {
         try (InputStream in = new FileInputStream(THREAD_STATISTICS)) {

@@ -2,6 +2,10 @@ package io.wgfabric.agent.system;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -25,6 +29,22 @@ class SchedulingDelayTest {
         delay.recordStartup(100, 600);
         assertEquals(6_000, timeoutAfter(0, 0, 0, 0));
         assertEquals(1_000, timeoutAfter(0));
+    }
+
+    @Test
+    void logsStarvationOnceAndNotDuringStartup() {
+        Logger logger = Logger.getLogger(SchedulingDelay.class.getName());
+        Thread testThread = Thread.currentThread();
+        List<Level> levels = new ArrayList<>();
+        logger.setFilter(entry -> Thread.currentThread().equals(testThread) && levels.add(entry.getLevel()));
+        try {
+            delay.recordStartup(100, 600);
+            assertEquals(List.of(), levels);
+            assertEquals(6_000, timeoutAfter(60, 60));
+            assertEquals(List.of(Level.INFO), levels);
+        } finally {
+            logger.setFilter(null);
+        }
     }
 
     @Test
