@@ -41,7 +41,7 @@ public final class NodePresenceTracker {
     /**
      * The probe interval of a node without an active tunnel. A result reaches all managers within
      * {@link #SUSPECT_AFTER} of the previous one. Two intervals exceed {@link #OFFLINE_AFTER}, so the loss of a manager
-     * extends the {@linkplain #offlineAt deadline} by one.
+     * extends the {@linkplain #isOffline deadline} by one.
      */
     public static final Duration IDLE_PROBE_INTERVAL = Duration.ofSeconds(8);
 
@@ -60,7 +60,7 @@ public final class NodePresenceTracker {
     public static final Duration FAILOVER_HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
     /** The time without a heartbeat after which a node is suspected of being offline. */
     public static final Duration SUSPECT_AFTER = Duration.ofSeconds(11);
-    /** The time without a heartbeat after which a node is offline, unless {@link #offlineAt} extends it. */
+    /** The time without a heartbeat after which a node is offline, unless {@link #isOffline} extends it. */
     public static final Duration OFFLINE_AFTER = Duration.ofSeconds(14);
 
     private static final int HEARTBEATS_PER_DATAGRAM = 400;
@@ -126,6 +126,17 @@ public final class NodePresenceTracker {
 
     private record Suspicion(String manager, NodeId node) {}
 
+    /** The period in which another manager has sent datagrams without a gap of {@link #OFFLINE_AFTER}. */
+    private record Activity(Instant first, Instant last) {
+        Activity followedBy(Activity next) {
+            return next.first.isAfter(last.plus(OFFLINE_AFTER)) ? next : new Activity(first, next.last);
+        }
+
+        boolean isNear(Instant time) {
+            return last.isAfter(time.minus(OFFLINE_AFTER)) && first.isBefore(time.plus(OFFLINE_AFTER));
+        }
+    }
+
     /** Tunnel status reports and their arrival time by this manager's clock. */
     private record TimedTunnelReports(Instant at, List<TunnelStatus> pairs) {}
 
@@ -188,8 +199,8 @@ public final class NodePresenceTracker {
 
     private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
 
-    /** When each of the other managers last sent a datagram, by Raft member ID. */
-    private final Map<String, Instant> lastGossip = new ConcurrentHashMap<>();
+    /** The latest activity of the other managers, by Raft member ID. */
+    private final Map<String, Activity> managers = new ConcurrentHashMap<>();
 
     /** When another manager last reported a node as suspect. */
     private final Map<Suspicion, Instant> suspicions = new ConcurrentHashMap<>();
@@ -306,33 +317,32 @@ public final class NodePresenceTracker {
         return last(node).flatMap(last -> last.heartbeat().tunnelDownReason());
     }
 
-    /** Returns whether a node has stopped sending heartbeats. */
-    public boolean isOffline(NodeId node) {
-        return silence(node).compareTo(OFFLINE_AFTER) >= 0 && !clock.instant().isBefore(offlineAt(node));
-    }
-
     /**
-     * Returns when a node counts as offline if it stays silent. That is {@link #OFFLINE_AFTER} its last heartbeat. An
-     * idle node gets one {@link #IDLE_PROBE_INTERVAL} more until the other managers have confirmed its silence, because
-     * one of them may have failed to share the answer to a probe.
+     * Returns whether a node has been silent for {@link #OFFLINE_AFTER}. An idle node gets one
+     * {@link #IDLE_PROBE_INTERVAL} more unless the other managers have confirmed its silence, because one of them may
+     * have failed to share the answer to a probe.
      */
-    public Instant offlineAt(NodeId node) {
-        Instant deadline = silentSince(node).plus(OFFLINE_AFTER);
-        return last(node).filter(last -> awaitsConfirmation(node, last)).isPresent()
-                ? deadline.plus(IDLE_PROBE_INTERVAL)
-                : deadline;
+    public boolean isOffline(NodeId node) {
+        Duration overdue = silence(node).minus(OFFLINE_AFTER);
+        return !overdue.isNegative()
+                && (overdue.compareTo(IDLE_PROBE_INTERVAL) >= 0
+                        || last(node).filter(last -> mayMissAnswer(node, last)).isEmpty());
     }
 
-    /** Managers that had already been lost before the node's last heartbeat are not awaited. Nor is the node itself. */
-    private boolean awaitsConfirmation(NodeId node, LastHeartbeat last) {
-        Instant lostBefore = last.at().minus(OFFLINE_AFTER);
-        return last.heartbeat().hasOnlyIdlePairs()
-                && lastGossip.entrySet().stream()
-                        .filter(manager -> manager.getValue().isAfter(lostBefore))
+    /** Returns whether an answer may have been lost by another manager, or by this one before it restarted. */
+    private boolean mayMissAnswer(NodeId node, LastHeartbeat last) {
+        if (!last.heartbeat().hasOnlyIdlePairs()) {
+            return false;
+        }
+        // An earlier report refers to an earlier silence.
+        Instant nextProbe = last.at().plus(IDLE_PROBE_INTERVAL);
+        return last.at().isBefore(startedAt)
+                || managers.entrySet().stream()
+                        .filter(manager -> manager.getValue().isNear(last.at()))
                         .map(Map.Entry::getKey)
                         .filter(manager -> !manager.equals(node.text()))
                         .map(manager -> suspicions.get(new Suspicion(manager, node)))
-                        .anyMatch(reportedAt -> reportedAt == null || reportedAt.isBefore(last.at()));
+                        .anyMatch(reportedAt -> reportedAt == null || reportedAt.isBefore(nextProbe));
     }
 
     /**
@@ -360,7 +370,7 @@ public final class NodePresenceTracker {
         deviceSessions.keySet().removeIf(node -> !isMember.test(node));
         pairs.retain(isMember);
         Instant expiry = clock.instant().minus(OFFLINE_AFTER.multipliedBy(2).plus(IDLE_PROBE_INTERVAL));
-        lastGossip.values().removeIf(expiry::isAfter);
+        managers.values().removeIf(activity -> expiry.isAfter(activity.last()));
         suspicions.values().removeIf(expiry::isAfter);
     }
 
@@ -435,7 +445,8 @@ public final class NodePresenceTracker {
 
     /** Merges heartbeats from another manager, dropping malformed ones. An empty list requests the full table. */
     public void onGossip(String sender, byte[] datagram) {
-        lastGossip.put(sender, clock.instant());
+        Instant now = clock.instant();
+        managers.merge(sender, new Activity(now, now), Activity::followedBy);
         if (Arrays.mismatch(datagram, SUSPECTS_PREFIX) == SUSPECTS_PREFIX.length) {
             onSuspectGossip(sender, datagram);
             return;
@@ -455,7 +466,6 @@ public final class NodePresenceTracker {
             return;
         }
         receivedGossip = true;
-        Instant now = clock.instant();
         for (HeartbeatGossip entry : batch) {
             Instant at = now.minusMillis(Math.max(0, entry.ageMillis()));
             Instant since = at.minusMillis(Math.max(0, entry.runMillis()));

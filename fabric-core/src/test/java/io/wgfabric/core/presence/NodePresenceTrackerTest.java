@@ -188,10 +188,12 @@ class NodePresenceTrackerTest {
         NodePresenceTracker restarted = new NodePresenceTracker(clock);
         presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m2", datagram)));
         now = now.plusSeconds(2);
+        presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m2", datagram)));
         restarted.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m1", datagram)));
         presence.onGossip("m1", new byte[] {'[', ']'});
         now = now.plusSeconds(2);
         assertEquals(Status.SUSPECT, presence.status(NODE));
+        assertEquals(Status.SUSPECT, restarted.status(NODE));
     }
 
     @Test
@@ -199,7 +201,25 @@ class NodePresenceTrackerTest {
         presence.onGossip("m1", new byte[] {'[', ']'});
         now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
         presence.recordHeartbeat(NODE, idleHeartbeat());
-        assertEquals(now.plus(NodePresenceTracker.OFFLINE_AFTER), presence.offlineAt(NODE));
+        now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
+        assertEquals(Status.OFFLINE, presence.status(NODE));
+        presence.onGossip("m1", new byte[] {'[', ']'});
+        assertEquals(Status.OFFLINE, presence.status(NODE), "the manager's return must not revive the node");
+    }
+
+    @Test
+    void reportOfAnEarlierSilenceConfirmsNothing() {
+        NodePresenceTracker other = new NodePresenceTracker(clock);
+        now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
+        presence.recordHeartbeat(NODE, idleHeartbeat());
+        Runnable gossip = () -> presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
+        gossip.run();
+        now = now.plusSeconds(11);
+        gossip.run();
+        presence.confirmAlive(NODE, Duration.ofSeconds(3));
+        gossip.run();
+        now = now.plusSeconds(11);
+        assertEquals(Status.SUSPECT, other.status(NODE));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.core.presence.NodePresenceTracker.OFFLINE_AFTER;
 import static io.wgfabric.core.presence.NodePresenceTracker.SUSPECT_AFTER;
 
 import io.wgfabric.api.common.NodeName;
@@ -103,7 +104,7 @@ final class NodeInfoMapper {
                 presence.tunnelDownReason(node.id())
                         .map(reason -> new NodeStatus(status, silentSince, reason, receivedBy))
                         .orElseGet(() -> new NodeStatus(
-                                status, presence.offlineAt(node.id()), silenceMessage(presence, node), receivedBy));
+                                status, silentSince.plus(OFFLINE_AFTER), silenceMessage(presence, node), receivedBy));
         };
     }
 

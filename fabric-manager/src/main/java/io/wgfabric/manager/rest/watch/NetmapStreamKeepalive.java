@@ -73,7 +73,7 @@ public final class NetmapStreamKeepalive {
         return (isRequested(now) ? mode(now) : Mode.DEFAULT).maxSilence;
     }
 
-    /** The idle mode starts one probe later, so that the other managers first learn that the node is idle. */
+    /** The idle mode starts one regular probe interval late, so that the other managers first learn of it. */
     private Mode mode(long now) {
         boolean tooEarly = requestedMode == Mode.IDLE && now - modeRequestedAt < Mode.QUIET.probeIntervalNanos;
         return tooEarly ? Mode.QUIET : requestedMode;
