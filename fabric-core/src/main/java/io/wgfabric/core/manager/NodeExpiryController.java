@@ -78,7 +78,7 @@ final class NodeExpiryController {
     /**
      * Removes an ephemeral node whose grace period has elapsed. The period starts at the last heartbeat that any
      * manager received, but not before this manager became leader, since it may not have the others' gossip yet.
-     * A node that is only suspect is kept, and so is a quarantined one, for an operator to inspect.
+     * A suspect node is not removed. Quarantined nodes are kept for an operator to inspect.
      */
     private void removeIfOffline(Node node, Instant leaderStart) {
         Instant now = presence.now();

@@ -403,7 +403,7 @@ public final class NodePresenceTracker {
         gossipSuspects(log, now);
     }
 
-    /** Omits nodes last heard before this manager started, because its previous process may have known more. */
+    /** Omits nodes whose last heartbeat predates this process. The previous one may have received a later one. */
     private void gossipSuspects(ReplicatedLog log, Instant now) {
         Instant from = Collections.max(List.of(now.minus(OFFLINE_AFTER), startedAt));
         Instant until = now.minus(SUSPECT_AFTER);

@@ -49,7 +49,7 @@ class NetmapStreamKeepaliveTest {
     @Test
     void idleNodeIsProbedLessOftenUntilItHasTraffic() {
         assertFalse(prober.renewLease(Mode.IDLE, now));
-        assertEquals(Duration.ofSeconds(5), prober.maxSilence(now), "the other managers must be told first");
+        assertEquals(Duration.ofSeconds(5), prober.maxSilence(now), "idle mode must wait for a gossip round");
         advanceSeconds(23);
         assertEquals(Duration.ofSeconds(8), prober.maxSilence(now));
         assertTrue(prober.renewLease(Mode.QUIET, now));
