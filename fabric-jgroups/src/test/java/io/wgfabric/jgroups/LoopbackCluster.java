@@ -1,17 +1,22 @@
 package io.wgfabric.jgroups;
 
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.contract.CommandRecordingReplica;
 import io.wgfabric.core.log.contract.ReplicatedLogTestCluster;
 import io.wgfabric.core.log.contract.ReplicatedLogTestCluster.Member;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import org.awaitility.core.ConditionTimeoutException;
 import org.jgroups.JChannel;
 import org.jgroups.Message;
 import org.jgroups.protocols.DROP;
@@ -24,6 +29,7 @@ import org.jgroups.protocols.UNICAST3;
 import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.protocols.pbcast.NAKACK2;
 import org.jgroups.protocols.raft.AppendEntriesRequest;
+import org.jgroups.protocols.raft.ELECTION2;
 import org.jgroups.protocols.raft.LogEntries;
 import org.jgroups.protocols.raft.LogEntry;
 import org.jgroups.protocols.raft.NO_DUPES;
@@ -49,6 +55,9 @@ final class LoopbackCluster implements AutoCloseable {
 
     private static final short RAFT_PROTOCOL_ID = 521;
 
+    /** Stock jgroups-raft has no election timeout, so {@link #awaitLeader} restarts an election that has stalled. */
+    private static final Duration STOCK_ELECTION_RETRY = Duration.ofSeconds(5);
+
     private final Engine engine;
     private final Path directory;
     private final String name = UUID.randomUUID().toString();
@@ -73,7 +82,8 @@ final class LoopbackCluster implements AutoCloseable {
                 new UNICAST3().setXmitInterval(100),
                 new NO_DUPES(),
                 // NO_DUPES rejects a repeated join request, so the first one must not time out.
-                new GMS().printLocalAddress(false).setJoinTimeout(30_000)));
+                // A member that gives up on leaving stays in the others' views until FD_ALL3 suspects it.
+                new GMS().printLocalAddress(false).setJoinTimeout(30_000).setLeaveTimeout(30_000)));
     }
 
     String name() {
@@ -90,12 +100,15 @@ final class LoopbackCluster implements AutoCloseable {
 
     /** Starts a, b and c, and returns once all have applied the command {@code first}. */
     void form() throws Exception {
-        for (String id : ReplicatedLogTestCluster.MEMBER_IDS) {
-            start(id);
+        start("a");
+        start("b");
+        if (engine == Engine.STOCK) {
+            // A stock leader can overlook a member that joins during its election.
+            awaitLeader();
         }
+        start("c");
         awaitLeader().append("first");
-        ReplicatedLogTestCluster.awaitUntil(
-                () -> members.values().stream().allMatch(each -> each.replica().size() == 1));
+        await(() -> members.values().stream().allMatch(each -> each.replica().size() == 1));
     }
 
     Member start(String id) throws Exception {
@@ -140,7 +153,7 @@ final class LoopbackCluster implements AutoCloseable {
     void stop(Member member) {
         Objects.requireNonNull(members.remove(member.id())).log().close();
         Objects.requireNonNull(channels.remove(member.id())).close();
-        ReplicatedLogTestCluster.awaitUntil(() -> members.values().stream()
+        await(() -> members.values().stream()
                 .noneMatch(each -> each.log().status().connected().contains(member.id())));
     }
 
@@ -163,11 +176,43 @@ final class LoopbackCluster implements AutoCloseable {
     /** Waits until all running members follow the same one of them, and returns it. */
     Member awaitLeader() {
         List<Member> found = new ArrayList<>();
-        ReplicatedLogTestCluster.awaitUntil(() -> {
+        var retryAtNanos = new AtomicLong(System.nanoTime() + STOCK_ELECTION_RETRY.toNanos());
+        var minTerm = new AtomicLong();
+        await(() -> {
             Member leader = agreedLeader();
-            return leader != null && found.add(leader);
+            if (leader != null && leader.log().status().term() >= minTerm.get()) {
+                return found.add(leader);
+            }
+            if (engine == Engine.STOCK && System.nanoTime() - retryAtNanos.get() > 0) {
+                retryAtNanos.addAndGet(STOCK_ELECTION_RETRY.toNanos());
+                minTerm.set(restartStockElection());
+            }
+            return false;
         });
         return found.get(0);
+    }
+
+    /** Returns the lowest term whose leader the new election will not depose. */
+    private long restartStockElection() {
+        long minTerm = 0;
+        for (Member member : members.values()) {
+            long term = member.log().status().term();
+            if (protocol(member, ELECTION2.class).runVotingThread()) {
+                minTerm = term + 1;
+            }
+        }
+        return minTerm;
+    }
+
+    /** Waits for a condition, and reports the state of every member on a timeout. */
+    private void await(Callable<Boolean> condition) {
+        try {
+            ReplicatedLogTestCluster.awaitUntil(condition);
+        } catch (ConditionTimeoutException e) {
+            List<RaftMemberStatus> statuses =
+                    members.values().stream().map(each -> each.log().status()).toList();
+            throw new AssertionError("timed out on the " + engine + " engine with " + statuses, e);
+        }
     }
 
     private @Nullable Member agreedLeader() {

@@ -295,6 +295,7 @@ final class StockDefectsTest {
             return hasNewEntry;
         });
         Member leader = cluster.start(former.id());
+        assertEquals(leader.id(), cluster.awaitLeader().id());
         Member follower = cluster.others(leader).get(0);
         awaitUntil(() -> firstEntryAcknowledged.get() || follower.replica().size() == 3);
         return leader;
