@@ -2,25 +2,26 @@ package io.wgfabric.core.presence;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.TunnelStatus;
-import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.ReplicatedLog;
+import io.wgfabric.core.presence.PresenceGossip.HeartbeatEntry;
+import io.wgfabric.core.presence.PresenceGossip.TunnelReportEntry;
 import io.wgfabric.core.wire.AgentlessDeviceStatus;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.type.TypeReference;
 
 /**
  * Tracks which nodes are online, based on the heartbeats that reach any manager. Each manager keeps its own table and
@@ -63,78 +64,10 @@ public final class NodePresenceTracker {
     /** The time without a heartbeat after which a node is offline, unless {@link #isOffline} extends it. */
     public static final Duration OFFLINE_AFTER = Duration.ofSeconds(14);
 
-    private static final int HEARTBEATS_PER_DATAGRAM = 400;
-
-    private static final int REPORTING_NODES_PER_DATAGRAM = 500;
-
-    private static final byte[] SUSPECTS_PREFIX = {'{', '"', 's', 'u'};
-
     public enum Status {
         ONLINE,
         SUSPECT,
         OFFLINE
-    }
-
-    /**
-     * A heartbeat that is gossiped to other managers.
-     *
-     * @param ageMillis the heartbeat's age when the datagram was sent
-     * @param runMillis how long heartbeats had been arriving without a gap
-     * @param by the manager that received it; null for the sender
-     * @param from the source address seen by that manager; null if there is none
-     */
-    record HeartbeatGossip(
-            NodeId node,
-            long ageMillis,
-            long runMillis,
-            @Nullable String by,
-            @Nullable String from,
-            Heartbeat heartbeat) {
-        HeartbeatGossip {
-            Objects.requireNonNull(node);
-            Objects.requireNonNull(heartbeat);
-        }
-    }
-
-    /**
-     * A message between managers with the status of one node's tunnels.
-     * It is separate from the heartbeat message, whose format older managers must still be able to parse.
-     */
-    record TunnelReportGossip(NodeId node, long ageMillis, List<TunnelStatus> pairs) {
-        TunnelReportGossip {
-            Objects.requireNonNull(node);
-            if (pairs.size() > Heartbeat.MAX_PAIRS) {
-                throw new IllegalArgumentException("another manager sent more than " + Heartbeat.MAX_PAIRS
-                        + " tunnel status reports for one node");
-            }
-            pairs = List.copyOf(pairs);
-        }
-    }
-
-    record TunnelReportsDatagram(List<TunnelReportGossip> nodes) {
-        TunnelReportsDatagram {
-            nodes = List.copyOf(nodes);
-        }
-    }
-
-    /** A manager's statement that it has no recent evidence of these idle nodes. Older managers drop it. */
-    record SuspectsDatagram(List<NodeId> suspects) {
-        SuspectsDatagram {
-            suspects = List.copyOf(suspects);
-        }
-    }
-
-    private record Suspicion(String manager, NodeId node) {}
-
-    /** The period in which another manager has sent datagrams without a gap of {@link #OFFLINE_AFTER}. */
-    private record Activity(Instant first, Instant last) {
-        Activity followedBy(Activity next) {
-            return next.first.isAfter(last.plus(OFFLINE_AFTER)) ? next : new Activity(first, next.last);
-        }
-
-        boolean isNear(Instant time) {
-            return last.isAfter(time.minus(OFFLINE_AFTER)) && first.isBefore(time.plus(OFFLINE_AFTER));
-        }
     }
 
     /** Tunnel status reports and their arrival time by this manager's clock. */
@@ -189,8 +122,6 @@ public final class NodePresenceTracker {
         }
     }
 
-    private static final TypeReference<List<HeartbeatGossip>> GOSSIP_LIST_TYPE = new TypeReference<>() {};
-
     private final Map<NodeId, LastHeartbeat> heartbeats = new ConcurrentHashMap<>();
     private final Map<NodeId, LastHeartbeat> pendingGossip = new ConcurrentHashMap<>();
     private final Map<NodeId, TimedTunnelReports> pendingPairGossip = new ConcurrentHashMap<>();
@@ -198,12 +129,7 @@ public final class NodePresenceTracker {
     private final TunnelStatusTable pairs;
 
     private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
-
-    /** The latest activity of the other managers, by Raft member ID. */
-    private final Map<String, Activity> managers = new ConcurrentHashMap<>();
-
-    /** When another manager last reported a node as suspect. */
-    private final Map<Suspicion, Instant> suspicions = new ConcurrentHashMap<>();
+    private final SilenceConfirmations confirmations = new SilenceConfirmations();
 
     private final InstantSource clock;
     private final Instant startedAt;
@@ -331,18 +257,8 @@ public final class NodePresenceTracker {
 
     /** Returns whether an answer may have been lost by another manager, or by this one before it restarted. */
     private boolean mayMissAnswer(NodeId node, LastHeartbeat last) {
-        if (!last.heartbeat().hasOnlyIdlePairs()) {
-            return false;
-        }
-        // An earlier report refers to an earlier silence.
-        Instant nextProbe = last.at().plus(IDLE_PROBE_INTERVAL);
-        return last.at().isBefore(startedAt)
-                || managers.entrySet().stream()
-                        .filter(manager -> manager.getValue().isNear(last.at()))
-                        .map(Map.Entry::getKey)
-                        .filter(manager -> !manager.equals(node.text()))
-                        .map(manager -> suspicions.get(new Suspicion(manager, node)))
-                        .anyMatch(reportedAt -> reportedAt == null || reportedAt.isBefore(nextProbe));
+        return last.heartbeat().hasOnlyIdlePairs()
+                && (last.at().isBefore(startedAt) || !confirmations.isConfirmed(node, last.at()));
     }
 
     /**
@@ -369,9 +285,7 @@ public final class NodePresenceTracker {
         pendingPairGossip.keySet().removeIf(node -> !isMember.test(node));
         deviceSessions.keySet().removeIf(node -> !isMember.test(node));
         pairs.retain(isMember);
-        Instant expiry = clock.instant().minus(OFFLINE_AFTER.multipliedBy(2).plus(IDLE_PROBE_INTERVAL));
-        managers.values().removeIf(activity -> expiry.isAfter(activity.last()));
-        suspicions.values().removeIf(expiry::isAfter);
+        confirmations.expire(clock.instant());
     }
 
     /**
@@ -381,30 +295,33 @@ public final class NodePresenceTracker {
     public void gossip(ReplicatedLog log) {
         Instant now = clock.instant();
         if (!receivedGossip && Duration.between(startedAt, now).compareTo(OFFLINE_AFTER) < 0) {
-            log.broadcast(encode(List.of()));
+            PresenceGossip.requestHeartbeats(log);
         }
-        List<HeartbeatGossip> batch = new ArrayList<>();
-        for (NodeId node : List.copyOf(pendingGossip.keySet())) {
-            LastHeartbeat last = pendingGossip.remove(node);
-            if (last != null) {
-                long ageMillis = Duration.between(last.at(), now).toMillis();
-                long runMillis = Duration.between(last.since(), last.at()).toMillis();
-                batch.add(new HeartbeatGossip(node, ageMillis, runMillis, last.by(), last.from(), last.heartbeat()));
-            }
-            if (batch.size() == HEARTBEATS_PER_DATAGRAM) {
-                log.broadcast(encode(batch));
-                batch.clear();
-            }
-        }
-        if (!batch.isEmpty()) {
-            log.broadcast(encode(batch));
-        }
-        gossipPairs(log, now);
-        gossipSuspects(log, now);
+        PresenceGossip.sendHeartbeats(log, drain(pendingGossip, (node, last) -> toGossip(node, last, now)));
+        PresenceGossip.sendTunnelReports(
+                log, drain(pendingPairGossip, (node, reports) -> toGossip(node, reports, now)));
+        PresenceGossip.sendSuspects(log, idleSuspects(now).iterator());
+    }
+
+    /** Returns an iterator that removes each pending value when it reaches it. */
+    private static <V, E> Iterator<E> drain(Map<NodeId, V> pending, BiFunction<NodeId, V, E> toEntry) {
+        return List.copyOf(pending.keySet()).stream()
+                .flatMap(node -> Stream.ofNullable(pending.remove(node)).map(value -> toEntry.apply(node, value)))
+                .iterator();
+    }
+
+    private static HeartbeatEntry toGossip(NodeId node, LastHeartbeat last, Instant now) {
+        long ageMillis = Duration.between(last.at(), now).toMillis();
+        long runMillis = Duration.between(last.since(), last.at()).toMillis();
+        return new HeartbeatEntry(node, ageMillis, runMillis, last.by(), last.from(), last.heartbeat());
+    }
+
+    private static TunnelReportEntry toGossip(NodeId node, TimedTunnelReports reports, Instant now) {
+        return new TunnelReportEntry(node, Duration.between(reports.at(), now).toMillis(), reports.pairs());
     }
 
     /** Omits nodes whose last heartbeat predates this process. The previous one may have received a later one. */
-    private void gossipSuspects(ReplicatedLog log, Instant now) {
+    private List<NodeId> idleSuspects(Instant now) {
         Instant from = Collections.max(List.of(now.minus(OFFLINE_AFTER), startedAt));
         Instant until = now.minus(SUSPECT_AFTER);
         List<NodeId> suspects = new ArrayList<>();
@@ -415,90 +332,40 @@ public final class NodePresenceTracker {
                 suspects.add(node);
             }
         });
-        for (int start = 0; start < suspects.size(); start += REPORTING_NODES_PER_DATAGRAM) {
-            int end = Math.min(start + REPORTING_NODES_PER_DATAGRAM, suspects.size());
-            log.broadcast(encode(new SuspectsDatagram(suspects.subList(start, end))));
-        }
+        return suspects;
     }
 
-    private void gossipPairs(ReplicatedLog log, Instant now) {
-        List<TunnelReportGossip> batch = new ArrayList<>();
-        for (NodeId node : List.copyOf(pendingPairGossip.keySet())) {
-            TimedTunnelReports reports = pendingPairGossip.remove(node);
-            if (reports != null) {
-                batch.add(new TunnelReportGossip(
-                        node, Duration.between(reports.at(), now).toMillis(), reports.pairs()));
-            }
-            if (batch.size() == REPORTING_NODES_PER_DATAGRAM) {
-                log.broadcast(encode(new TunnelReportsDatagram(batch)));
-                batch.clear();
-            }
-        }
-        if (!batch.isEmpty()) {
-            log.broadcast(encode(new TunnelReportsDatagram(batch)));
-        }
-    }
-
-    private static byte[] encode(Object batch) {
-        return Json.mapper().writeValueAsBytes(batch);
-    }
-
-    /** Merges heartbeats from another manager, dropping malformed ones. An empty list requests the full table. */
-    public void onGossip(String sender, byte[] datagram) {
+    /** Merges a datagram from another manager. Drops it if it is malformed. */
+    public void onGossip(String sender, byte[] bytes) {
         Instant now = clock.instant();
-        managers.merge(sender, new Activity(now, now), Activity::followedBy);
-        if (Arrays.mismatch(datagram, SUSPECTS_PREFIX) == SUSPECTS_PREFIX.length) {
-            onSuspectGossip(sender, datagram);
-            return;
+        confirmations.recordActivity(sender, now);
+        PresenceGossip.Datagram datagram = PresenceGossip.decode(bytes).orElse(null);
+        if (datagram instanceof PresenceGossip.Heartbeats batch) {
+            onHeartbeats(sender, batch.entries(), now);
+        } else if (datagram instanceof PresenceGossip.TunnelReports batch) {
+            for (TunnelReportEntry entry : batch.nodes()) {
+                if (isKnown(entry.node())) {
+                    recordPairs(entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.pairs());
+                }
+            }
+        } else if (datagram instanceof PresenceGossip.Suspects batch) {
+            batch.suspects().stream()
+                    .filter(this::isKnown)
+                    .forEach(node -> confirmations.recordSuspicion(sender, node, now));
         }
-        if (datagram.length > 0 && datagram[0] == '{') {
-            onPairGossip(datagram);
-            return;
-        }
-        List<HeartbeatGossip> batch;
-        try {
-            batch = Json.mapper().readValue(datagram, GOSSIP_LIST_TYPE);
-        } catch (JacksonException | IllegalArgumentException e) {
-            return;
-        }
-        if (batch.isEmpty()) {
+    }
+
+    private void onHeartbeats(String sender, List<HeartbeatEntry> entries, Instant now) {
+        if (entries.isEmpty()) {
             pendingGossip.putAll(heartbeats);
             return;
         }
         receivedGossip = true;
-        for (HeartbeatGossip entry : batch) {
+        for (HeartbeatEntry entry : entries) {
             Instant at = now.minusMillis(Math.max(0, entry.ageMillis()));
             Instant since = at.minusMillis(Math.max(0, entry.runMillis()));
             String by = entry.by() == null ? sender : entry.by();
             var unused = merge(entry.node(), new LastHeartbeat(at, since, by, entry.from(), entry.heartbeat()));
-        }
-    }
-
-    private void onSuspectGossip(String sender, byte[] datagram) {
-        SuspectsDatagram batch;
-        try {
-            batch = Json.mapper().readValue(datagram, SuspectsDatagram.class);
-        } catch (JacksonException | IllegalArgumentException e) {
-            return;
-        }
-        Instant now = clock.instant();
-        batch.suspects().stream()
-                .filter(this::isKnown)
-                .forEach(node -> suspicions.put(new Suspicion(sender, node), now));
-    }
-
-    private void onPairGossip(byte[] datagram) {
-        TunnelReportsDatagram batch;
-        try {
-            batch = Json.mapper().readValue(datagram, TunnelReportsDatagram.class);
-        } catch (JacksonException | IllegalArgumentException e) {
-            return;
-        }
-        Instant now = clock.instant();
-        for (TunnelReportGossip entry : batch.nodes()) {
-            if (isKnown(entry.node())) {
-                recordPairs(entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.pairs());
-            }
         }
     }
 }
