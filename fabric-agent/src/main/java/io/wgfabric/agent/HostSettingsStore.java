@@ -7,6 +7,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.storage.NodeDataDirectory;
 import io.wgfabric.core.storage.NodeDataFileName;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +28,21 @@ public final class HostSettingsStore {
 
     private final NodeDataDirectory directory;
 
+    // Every reconcile pass checks these files. Unlike Files, File reports a missing file without an exception.
+    private final List<File> settingsFiles;
+    private final File quarantineFile;
+
     HostSettingsStore(NodeDataDirectory directory) {
         this.directory = directory;
+        settingsFiles = Stream.of(
+                        NodeDataFileName.EXIT_NODE,
+                        NodeDataFileName.ADVERTISED_ROUTES,
+                        NodeDataFileName.ROUTES_WITHOUT_SNAT,
+                        NodeDataFileName.DECLINED_ROUTES,
+                        NodeDataFileName.DNS)
+                .map(name -> directory.resolve(name).toFile())
+                .toList();
+        quarantineFile = directory.resolve(NodeDataFileName.QUARANTINE).toFile();
     }
 
     record ExitNodeSetting(@Nullable NodeId node) {}
@@ -120,13 +135,8 @@ public final class HostSettingsStore {
     /** Returns a number that changes whenever the exit node, route or DNS setting changes. */
     long settingsVersion() {
         long version = 0;
-        for (NodeDataFileName file : List.of(
-                NodeDataFileName.EXIT_NODE,
-                NodeDataFileName.ADVERTISED_ROUTES,
-                NodeDataFileName.ROUTES_WITHOUT_SNAT,
-                NodeDataFileName.DECLINED_ROUTES,
-                NodeDataFileName.DNS)) {
-            version += directory.resolve(file).toFile().lastModified();
+        for (File file : settingsFiles) {
+            version += file.lastModified();
         }
         return version;
     }
@@ -141,8 +151,7 @@ public final class HostSettingsStore {
     /** Stores why this node is quarantined, or deletes the record if the reason is null. */
     void saveQuarantineReason(@Nullable String reason) throws IOException {
         if (reason == null) {
-            // Every reconcile pass gets here, and deleting a missing file costs an exception.
-            if (directory.resolve(NodeDataFileName.QUARANTINE).toFile().exists()) {
+            if (quarantineFile.exists()) {
                 directory.delete(NodeDataFileName.QUARANTINE);
             }
         } else if (!reason.equals(quarantineReason().orElse(null))) {

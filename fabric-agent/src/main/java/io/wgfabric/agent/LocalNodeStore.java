@@ -31,6 +31,7 @@ public final class LocalNodeStore {
     private final IdentityStore identityStore;
     private final WireGuardKeyStore keyStore;
     private final NetmapCacheFile netmapFile;
+    private final HostSettingsStore hostSettings;
 
     public LocalNodeStore(Path directory) {
         this(new IdentityStore(directory));
@@ -41,6 +42,7 @@ public final class LocalNodeStore {
         directory = identityStore.directory();
         keyStore = new WireGuardKeyStore(directory);
         netmapFile = new NetmapCacheFile(directory);
+        hostSettings = new HostSettingsStore(directory);
     }
 
     public Path directory() {
@@ -64,7 +66,7 @@ public final class LocalNodeStore {
     }
 
     public HostSettingsStore hostSettings() {
-        return new HostSettingsStore(directory);
+        return hostSettings;
     }
 
     public boolean hasJoined() {

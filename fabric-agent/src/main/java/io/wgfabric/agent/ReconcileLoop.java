@@ -186,7 +186,7 @@ final class ReconcileLoop {
         nextPass = new CompletableFuture<>();
         Duration delay = reconcile();
         pass.complete(null);
-        healthFile.ifPresent(file -> file.write(trafficProblem()));
+        healthFile.ifPresent(file -> file.update(trafficProblem(), clock.nanoTime()));
         Member self = receiver.self();
         boolean isGateway = self != null && self.isGateway();
         scheduler.await(

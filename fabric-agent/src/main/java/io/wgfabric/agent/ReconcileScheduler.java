@@ -115,7 +115,8 @@ final class ReconcileScheduler {
      */
     static Duration throttle(Duration requested, Duration elapsed, Duration previousElapsed, boolean urgent) {
         int factor = urgent ? URGENT_THROTTLE_FACTOR : THROTTLE_FACTOR;
-        Duration minDelay = min(min(elapsed, previousElapsed).multipliedBy(factor), RESYNC_INTERVAL);
+        // Duration.multipliedBy uses BigDecimal, which is a noticeable part of an idle pass.
+        Duration minDelay = min(Duration.ofNanos(min(elapsed, previousElapsed).toNanos() * factor), RESYNC_INTERVAL);
         return requested.compareTo(minDelay) < 0 ? minDelay : requested;
     }
 

@@ -23,8 +23,10 @@ import java.util.stream.Stream;
 final class ShortNameChecker implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(ShortNameChecker.class.getName());
 
-    /** One name is rechecked per interval, so that a node's load on the DNS servers is the same in any cluster. */
-    private static final long RECHECK_SECONDS = 10;
+    private static final long RECHECK_SECONDS = 30;
+
+    /** The names that are rechecked per interval. A fixed number loads the DNS servers equally in any cluster. */
+    private static final int RECHECK_BATCH_SIZE = 3;
 
     private static final long ON_DEMAND_TIMEOUT_SECONDS = 4;
     private static final int MAX_ON_DEMAND = 256;
@@ -120,7 +122,7 @@ final class ShortNameChecker implements AutoCloseable {
         lookUp(batch, false);
     }
 
-    /** Looks up the name with the oldest result. If the servers answer, also retries the lookups that failed. */
+    /** Looks up the names with the oldest results. If the servers answer, also retries the lookups that failed. */
     private void recheck() {
         List<String> batch;
         synchronized (this) {
@@ -128,7 +130,7 @@ final class ShortNameChecker implements AutoCloseable {
             Stream<String> failed = results.entrySet().stream()
                     .filter(entry -> !isAnswer(entry.getValue()))
                     .map(Map.Entry::getKey);
-            batch = Stream.concat(results.keySet().stream().limit(1), failed)
+            batch = Stream.concat(results.keySet().stream().limit(RECHECK_BATCH_SIZE), failed)
                     .distinct()
                     .toList();
         }

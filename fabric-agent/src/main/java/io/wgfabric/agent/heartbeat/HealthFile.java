@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -16,10 +17,15 @@ import org.jspecify.annotations.Nullable;
 public final class HealthFile {
     private static final Logger LOGGER = System.getLogger(HealthFile.class.getName());
 
+    /** How often an unchanged status is written again. The probes accept a file that is a minute old. */
+    static final Duration REFRESH_INTERVAL = Duration.ofSeconds(20);
+
     private final Path file;
+    private @Nullable String written;
+    private long writtenNanos;
     private boolean failed;
 
-    private HealthFile(Path file) {
+    HealthFile(Path file) {
         this.file = file;
     }
 
@@ -31,14 +37,21 @@ public final class HealthFile {
     }
 
     /**
-     * Replaces the file atomically. A write error is logged once, and leaves the file to become stale.
+     * Replaces the file atomically if the status has changed or the {@link #REFRESH_INTERVAL} has passed. A write error
+     * is logged once, and leaves the file to become stale.
      *
      * @param problem why the node cannot pass traffic, or null if it can
+     * @param nowNanos the monotonic time
      */
-    public void write(@Nullable String problem) {
+    public void update(@Nullable String problem, long nowNanos) {
+        String status = problem == null ? "ready\n" : "not ready: " + problem.replace('\n', ' ') + "\n";
+        if (status.equals(written) && nowNanos - writtenNanos < REFRESH_INTERVAL.toNanos()) {
+            return;
+        }
         try {
-            AtomicFiles.writePublic(
-                    file, problem == null ? "ready\n" : "not ready: " + problem.replace('\n', ' ') + "\n");
+            AtomicFiles.writePublic(file, status);
+            written = status;
+            writtenNanos = nowNanos;
             failed = false;
         } catch (IOException e) {
             LOGGER.log(
