@@ -186,7 +186,7 @@ final class ReconcileLoop {
         nextPass = new CompletableFuture<>();
         Duration delay = reconcile();
         pass.complete(null);
-        healthFile.ifPresent(file -> file.update(trafficProblem(), clock.nanoTime()));
+        healthFile.ifPresent(file -> file.update(trafficProblem(), clock.instant()));
         Member self = receiver.self();
         boolean isGateway = self != null && self.isGateway();
         scheduler.await(

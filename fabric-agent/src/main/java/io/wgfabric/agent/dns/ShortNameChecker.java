@@ -25,10 +25,11 @@ final class ShortNameChecker implements AutoCloseable {
 
     private static final long RECHECK_SECONDS = 30;
 
-    /** The names that are rechecked per interval. A fixed number loads the DNS servers equally in any cluster. */
+    /** The number of names rechecked per interval. It is fixed so that DNS load does not grow with the cluster. */
     private static final int RECHECK_BATCH_SIZE = 3;
 
     private static final long ON_DEMAND_TIMEOUT_SECONDS = 4;
+    private static final long ON_DEMAND_CACHE_SECONDS = 10;
     private static final int MAX_ON_DEMAND = 256;
 
     private final Runnable onChange;
@@ -101,8 +102,13 @@ final class ShortNameChecker implements AutoCloseable {
                     CompletableFuture.supplyAsync(() -> lookUpOnce(used, name), executor)
                             .completeOnTimeout(Result.FAILED, ON_DEMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                             .thenApply(result -> result == Result.NOT_FOUND || result == Result.PRESUMED_NOT_FOUND));
+            var unused = executor.schedule(() -> expire(name), ON_DEMAND_CACHE_SECONDS, TimeUnit.SECONDS);
         }
         return onDemand.getOrDefault(name, CompletableFuture.completedFuture(false));
+    }
+
+    private synchronized void expire(String name) {
+        onDemand.remove(name);
     }
 
     private static Result lookUpOnce(HostResolverConfig config, String name) {
@@ -119,14 +125,13 @@ final class ShortNameChecker implements AutoCloseable {
                     .filter(name -> !results.containsKey(name))
                     .toList();
         }
-        lookUp(batch, false);
+        lookUp(batch, batch.size());
     }
 
     /** Looks up the names with the oldest results. If the servers answer, also retries the lookups that failed. */
-    private void recheck() {
+    void recheck() {
         List<String> batch;
         synchronized (this) {
-            onDemand.clear();
             Stream<String> failed = results.entrySet().stream()
                     .filter(entry -> !isAnswer(entry.getValue()))
                     .map(Map.Entry::getKey);
@@ -134,14 +139,15 @@ final class ShortNameChecker implements AutoCloseable {
                     .distinct()
                     .toList();
         }
-        lookUp(batch, true);
+        lookUp(batch, RECHECK_BATCH_SIZE);
     }
 
     private static boolean isAnswer(Result result) {
         return result == Result.FOUND || result == Result.NOT_FOUND;
     }
 
-    private void lookUp(List<String> batch, boolean stopOnFailure) {
+    /** Looks up the first {@code minimum} names, and continues with the others for as long as lookups succeed. */
+    private void lookUp(List<String> batch, int minimum) {
         HostResolverConfig used;
         Map<String, List<Address>> addresses;
         synchronized (this) {
@@ -150,11 +156,12 @@ final class ShortNameChecker implements AutoCloseable {
         }
         boolean changed = false;
         try (HostDnsProbe probe = new HostDnsProbe(used)) {
-            for (String name : batch) {
+            for (int i = 0; i < batch.size(); i++) {
+                String name = batch.get(i);
                 Result result = probe.lookUp(name, addresses.getOrDefault(name, List.of()));
                 boolean updated = store(used, name, result);
                 changed |= updated;
-                if (executor.isShutdown() || (stopOnFailure && !isAnswer(result) && !updated)) {
+                if (executor.isShutdown() || (i + 1 >= minimum && !isAnswer(result) && !updated)) {
                     break;
                 }
             }

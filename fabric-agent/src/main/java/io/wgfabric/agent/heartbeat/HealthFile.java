@@ -6,6 +6,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -17,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 public final class HealthFile {
     private static final Logger LOGGER = System.getLogger(HealthFile.class.getName());
 
-    /** How often an unchanged status is written again. The probes accept a file that is a minute old. */
+    /** How often an unchanged status is written again. The limit in {@code deploy/images/health} includes it. */
     static final Duration REFRESH_INTERVAL = Duration.ofSeconds(20);
 
     private final Path file;
     private @Nullable String written;
-    private long writtenNanos;
+    private Instant writtenAt = Instant.EPOCH;
     private boolean failed;
 
     HealthFile(Path file) {
@@ -41,17 +42,17 @@ public final class HealthFile {
      * is logged once, and leaves the file to become stale.
      *
      * @param problem why the node cannot pass traffic, or null if it can
-     * @param nowNanos the monotonic time
+     * @param now the wall clock time, with which the probes compare the modification time
      */
-    public void update(@Nullable String problem, long nowNanos) {
+    public void update(@Nullable String problem, Instant now) {
         String status = problem == null ? "ready\n" : "not ready: " + problem.replace('\n', ' ') + "\n";
-        if (status.equals(written) && nowNanos - writtenNanos < REFRESH_INTERVAL.toNanos()) {
+        if (status.equals(written) && Duration.between(writtenAt, now).abs().compareTo(REFRESH_INTERVAL) < 0) {
             return;
         }
         try {
             AtomicFiles.writePublic(file, status);
             written = status;
-            writtenNanos = nowNanos;
+            writtenAt = now;
             failed = false;
         } catch (IOException e) {
             LOGGER.log(

@@ -6,20 +6,22 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HealthFileTest {
-    private static final long REFRESH_NANOS = HealthFile.REFRESH_INTERVAL.toNanos();
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+    private static final Instant REFRESH = START.plus(HealthFile.REFRESH_INTERVAL);
 
     @Test
     void writesChangedStatusAtOnce(@TempDir Path directory) throws IOException {
         Path path = directory.resolve("health");
         HealthFile health = new HealthFile(path);
 
-        health.update(null, 0);
+        health.update(null, START);
         assertEquals("ready\n", Files.readString(path));
-        health.update("first line\nsecond line", 1);
+        health.update("first line\nsecond line", START);
         assertEquals("not ready: first line second line\n", Files.readString(path));
     }
 
@@ -27,12 +29,12 @@ class HealthFileTest {
     void rewritesUnchangedStatusAfterRefreshInterval(@TempDir Path directory) throws IOException {
         Path path = directory.resolve("health");
         HealthFile health = new HealthFile(path);
-        health.update(null, 0);
+        health.update(null, START);
         Files.delete(path);
 
-        health.update(null, REFRESH_NANOS - 1);
+        health.update(null, REFRESH.minusMillis(1));
         assertFalse(Files.exists(path));
-        health.update(null, REFRESH_NANOS);
+        health.update(null, REFRESH);
         assertEquals("ready\n", Files.readString(path));
     }
 
@@ -40,10 +42,10 @@ class HealthFileTest {
     void retriesFailedWriteAtOnce(@TempDir Path directory) throws IOException {
         Path path = directory.resolve("missing/health");
         HealthFile health = new HealthFile(path);
-        health.update(null, 0);
+        health.update(null, START);
 
         Files.createDirectory(directory.resolve("missing"));
-        health.update(null, 1);
+        health.update(null, START);
         assertEquals("ready\n", Files.readString(path));
     }
 }
