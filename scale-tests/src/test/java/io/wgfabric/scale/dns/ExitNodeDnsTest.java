@@ -36,6 +36,7 @@ final class ExitNodeDnsTest extends NamespaceTestBase {
     private final FabricNode exitNode;
     private final FabricNode plain;
     private int queryCount;
+    private boolean deselected;
 
     ExitNodeDnsTest() {
         super(FabricCluster.of(1, 0).withRoutedNetwork().startEmpty());
@@ -91,6 +92,10 @@ final class ExitNodeDnsTest extends NamespaceTestBase {
 
     @AfterEach
     void assertNoLeaks() {
+        if (deselected) {
+            // A resolver may still be retrying a blocked query, which now reaches the local server as it should.
+            return;
+        }
         String queries = localDns.readFile("/run/queries");
         assertTrue(queries.contains("public"), "the server must log queries");
         assertEquals(
@@ -173,6 +178,8 @@ final class ExitNodeDnsTest extends NamespaceTestBase {
     @Test
     void deselectingRestoresLocalServerEvenWithoutAgent() {
         plain.kill();
+        assertNoLeaks();
+        deselected = true;
         peers.values().forEach(peer -> peer.runCli("peer", "exit-node", "off"));
         peers.values().forEach(peer -> awaitAnswer(peer, "public", LOCAL_ANSWER));
     }
