@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,10 +34,10 @@ class ShortNameCheckerTest {
         Map<String, List<Address>> names = new LinkedHashMap<>();
         List.of("a", "b", "c", "d", "e").forEach(name -> names.put(name, List.of()));
         CountDownLatch checked = new CountDownLatch(1);
-        try (DatagramSocket server = new DatagramSocket(0, InetAddress.getByName("127.0.0.1"))) {
+        try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
             new Thread(() -> serve(server, rcode)).start();
             var config = new HostResolverConfig(
-                    List.of(Endpoint.parse("127.0.0.1:" + server.getLocalPort())), List.of(), true);
+                    List.of(Endpoint.of((InetSocketAddress) server.getLocalSocketAddress())), List.of(), true);
             try (ShortNameChecker checker = new ShortNameChecker(config, Set.of(), checked::countDown)) {
                 checker.track(config, names);
                 assertTrue(checked.await(30, TimeUnit.SECONDS));
