@@ -72,12 +72,14 @@ public final class PathSelector implements AutoCloseable {
             Function<InterfaceSlot, PrivateKey> keys,
             ObservedWireGuardState actual,
             Instant now) {
-        private ObservedInterfaceState observed(InterfaceSlot slot) {
-            return slot == InterfaceSlot.MAIN ? actual.main() : actual.spare();
-        }
-
+        /**
+         * Returns WireGuard's entry for a peer, unless the interface is about to get a new key. Its entries are then
+         * discarded, and their endpoints may have stopped working since the previous key rotation.
+         */
         private @Nullable ObservedPeerState entry(Member peer, InterfaceSlot slot) {
-            return observed(slot).peers().get(peer.keys().key(slot));
+            ObservedInterfaceState observed = slot == InterfaceSlot.MAIN ? actual.main() : actual.spare();
+            ObservedPeerState entry = observed.peers().get(peer.keys().key(slot));
+            return entry != null && keys.apply(slot).publicKey().equals(observed.publicKey()) ? entry : null;
         }
 
         private boolean isLive(Member peer, InterfaceSlot slot) {
@@ -263,12 +265,7 @@ public final class PathSelector implements AutoCloseable {
                 endpoint(input, peer, InterfaceSlot.MAIN, main),
                 spare == null ? null : endpoint(input, peer, InterfaceSlot.SPARE, spare),
                 migrates(input, peer, main),
-                sessions.isLost(
-                        own,
-                        input.actual().main().publicKey(),
-                        peer.keys().main(),
-                        input.entry(peer, InterfaceSlot.MAIN),
-                        input.now()));
+                sessions.isLost(own, peer.keys().main(), input.entry(peer, InterfaceSlot.MAIN), input.now()));
     }
 
     private boolean isListedAsStatic(Member peer) {
@@ -325,9 +322,7 @@ public final class PathSelector implements AutoCloseable {
      */
     private static Endpoint endpoint(Input input, Member peer, InterfaceSlot slot, Snapshot connection) {
         ObservedPeerState entry = input.entry(peer, slot);
-        boolean keepsKey = Objects.equals(
-                input.keys().apply(slot).publicKey(), input.observed(slot).publicKey());
-        if (entry == null || !keepsKey || !(connection.state().path() instanceof NetworkPath.Direct direct)) {
+        if (entry == null || !(connection.state().path() instanceof NetworkPath.Direct direct)) {
             return connection.proxy();
         }
         if (entry.isLive(input.now())) {

@@ -25,17 +25,12 @@ final class SessionHistory {
      * Records the state of a peer's entry, and returns whether its session was lost.
      *
      * @param own the interface's key, now or after this pass
-     * @param installed the interface's key now
+     * @param entry null unless the interface already has that key
      */
-    boolean isLost(
-            PublicKey own,
-            @Nullable PublicKey installed,
-            PublicKey peer,
-            @Nullable ObservedPeerState entry,
-            Instant now) {
+    boolean isLost(PublicKey own, PublicKey peer, @Nullable ObservedPeerState entry, Instant now) {
         Instant handshake = entry == null ? null : entry.lastHandshake();
-        if (handshake != null && installed != null) {
-            sessions.put(peer, new PathReport.Session(installed, peer, handshake));
+        if (handshake != null) {
+            sessions.put(peer, new PathReport.Session(own, peer, handshake));
             return false;
         }
         PathReport.Session last = sessions.get(peer);

@@ -57,6 +57,7 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
     private static final PrivateKey OWN_KEY = PrivateKey.generate(new SecureRandom());
 
     private final Map<PublicKey, ObservedPeerState> entries = new HashMap<>();
+    private ObservedInterfaceState spare = ObservedInterfaceState.absent();
     private PathSelector selector = new PathSelector(PathReport.INITIAL, null, hub -> true, () -> {});
     private @Nullable PeerConnectionManager connections;
     private Instant now = START;
@@ -124,10 +125,12 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
         entries.put(peer.keys().main(), new ObservedPeerState(Set.of(), null, 0, now, bytes, bytes));
     }
 
+    private static ObservedInterfaceState interfaceWith(PrivateKey key, Map<PublicKey, ObservedPeerState> peers) {
+        return new ObservedInterfaceState(true, true, 1420, key.publicKey(), 51820, Set.of(), peers, Map.of());
+    }
+
     private Map<NodeId, PeerPath> select(Netmap netmap, Member self) throws IOException {
-        var main =
-                new ObservedInterfaceState(true, true, 1420, OWN_KEY.publicKey(), 51820, Set.of(), entries, Map.of());
-        var actual = new ObservedWireGuardState(main, ObservedInterfaceState.absent());
+        var actual = new ObservedWireGuardState(interfaceWith(OWN_KEY, entries), spare);
         selector.selectAll(new PathSelector.Input(netmap, self, slot -> OWN_KEY, actual, now));
         return selector.selected();
     }
@@ -178,6 +181,20 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
         assertFalse(idle.migrates());
         assertNotNull(idle.spare());
         assertNull(onDemandPath(self, peer(4, "127.0.0.4")).spare());
+    }
+
+    @Test
+    void keyRotationIgnoresSessionsOfPreviousRotation() throws Exception {
+        Member self = member(3, NodeRole.PEER, "127.0.0.3", null, KeyRotation.Phase.REKEY_SPARE);
+        Member other = peer(4, "127.0.0.4");
+        var session = new ObservedPeerState(Set.of(), Endpoint.parse("192.0.2.4:51821"), 0, now, 1_000, 1_000);
+        spare = interfaceWith(
+                PrivateKey.generate(new SecureRandom()), Map.of(other.keys().spare(), session));
+        connectOnDemand(self);
+
+        assertNotNull(onDemandPath(self, other).spare());
+
+        assertEquals(List.of(), selector.report(now).connections(), "the old endpoint has not been checked");
     }
 
     @Test
