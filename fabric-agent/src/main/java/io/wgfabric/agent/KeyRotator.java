@@ -4,6 +4,7 @@ import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.agent.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -80,7 +81,9 @@ final class KeyRotator {
             String requestId = UUID.randomUUID().toString();
             client.call("POST", "/v1/nodes/" + node + "/keys", request, Void.class, requestId);
         } catch (ControlPlaneException e) {
-            LOGGER.log(Level.INFO, "Failed to publish the new WireGuard key; retrying: {0}", e.getMessage());
+            // A pass that runs before the netmap lists the key publishes it again.
+            Level level = e.is(Reason.ROTATION_WRONG_PHASE) ? Level.DEBUG : Level.INFO;
+            LOGGER.log(level, "Failed to publish the new WireGuard key; retrying: {0}", e.getMessage());
         } finally {
             publishing.set(false);
         }
