@@ -73,8 +73,8 @@ public final class PathSelector implements AutoCloseable {
             ObservedWireGuardState actual,
             Instant now) {
         /**
-         * Returns WireGuard's entry for a peer, unless the interface is about to get a new key. Its entries are then
-         * discarded, and their endpoints may have stopped working since the previous key rotation.
+         * Returns WireGuard's entry for a peer, or null if there is none or this pass replaces the interface's key.
+         * Entries under the old key may have endpoints that no longer work.
          */
         private @Nullable ObservedPeerState entry(Member peer, InterfaceSlot slot) {
             ObservedInterfaceState observed = slot == InterfaceSlot.MAIN ? actual.main() : actual.spare();
@@ -207,11 +207,22 @@ public final class PathSelector implements AutoCloseable {
         boolean isLive = input.isLive(peer, InterfaceSlot.MAIN) || input.isLive(peer, InterfaceSlot.SPARE);
         NodeId via = hubs.hubBetween(input.self().id(), peer.id(), hubMonitor::isAlive)
                 .orElse(null);
-        PeerPath path = staticPaths.select(input.netmap(), input.self(), peer, via, isLive, input.now());
+        PeerPath path = staticPaths.select(
+                input.netmap(), input.self(), peer, via, isLive, hasFallenBack(input, peer), input.now());
         if (!isLive || !(path instanceof PeerPath.Direct)) {
             unconnected.add(peer.id());
         }
         return path;
+    }
+
+    /** A restarted agent recognizes the fallback to a hub by an entry that has no allowed IPs. */
+    private boolean hasFallenBack(Input input, Member peer) {
+        PeerPath previous = selected.get(peer.id());
+        if (previous != null) {
+            return previous instanceof PeerPath.ViaHub viaHub && viaHub.attempt() != null;
+        }
+        ObservedPeerState entry = input.entry(peer, InterfaceSlot.MAIN);
+        return entry != null && entry.allowedIps().isEmpty();
     }
 
     /** Returns the paths of those peers that connect on demand. */

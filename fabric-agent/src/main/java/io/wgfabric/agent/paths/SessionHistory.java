@@ -25,7 +25,7 @@ final class SessionHistory {
      * Records the state of a peer's entry, and returns whether its session was lost.
      *
      * @param own the interface's key, now or after this pass
-     * @param entry null unless the interface already has that key
+     * @param entry the peer's entry under that key, or null if there is none
      */
     boolean isLost(PublicKey own, PublicKey peer, @Nullable ObservedPeerState entry, Instant now) {
         Instant handshake = entry == null ? null : entry.lastHandshake();

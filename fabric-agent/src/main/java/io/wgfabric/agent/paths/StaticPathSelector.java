@@ -31,11 +31,21 @@ final class StaticPathSelector {
     /**
      * @param hub the hub between the two nodes, or null if there is none
      * @param isLive whether the direct tunnel has a session
+     * @param hasFallenBack whether the pair uses a hub because the direct tunnel failed. Only a session ends that
      */
-    PeerPath select(Netmap netmap, Member self, Member peer, @Nullable NodeId hub, boolean isLive, Instant now) {
+    PeerPath select(
+            Netmap netmap,
+            Member self,
+            Member peer,
+            @Nullable NodeId hub,
+            boolean isLive,
+            boolean hasFallenBack,
+            Instant now) {
         boolean rotating = self.usesSpare() || peer.usesSpare();
         boolean reachable = Reachability.isDirectlyReachable(self, peer);
-        Instant since = isLive || rotating ? now : lastSession.getOrDefault(peer.id(), now);
+        Instant since = isLive || (rotating && !hasFallenBack)
+                ? now
+                : lastSession.getOrDefault(peer.id(), hasFallenBack ? now.minus(DIRECT_TIMEOUT) : now);
         lastSession.put(peer.id(), since);
         Duration overdue = Duration.between(since.plus(DIRECT_TIMEOUT), now);
 

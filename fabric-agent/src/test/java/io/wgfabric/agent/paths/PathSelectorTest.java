@@ -264,6 +264,27 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
     }
 
     @Test
+    void staticPeerStaysOnHubDuringKeyRotation() throws IOException {
+        Member self = peer(4, "192.0.2.4");
+        Member other = peer(3, "192.0.2.3");
+        pathBetween(self, other, hub(1));
+        now = now.plus(StaticPathSelector.DIRECT_TIMEOUT);
+        assertInstanceOf(PeerPath.ViaHub.class, pathBetween(self, other, hub(1)));
+
+        Member rotating = member(3, NodeRole.PEER, "192.0.2.3", null, KeyRotation.Phase.MOVE_OUT);
+        assertInstanceOf(PeerPath.ViaHub.class, pathBetween(self, rotating, hub(1)));
+        assertInstanceOf(PeerPath.ViaHub.class, pathBetween(self, other, hub(1)));
+    }
+
+    @Test
+    void staticPeerStaysOnHubAfterAgentRestart() throws IOException {
+        Member other = peer(3, "192.0.2.3");
+        entries.put(other.keys().main(), new ObservedPeerState(Set.of(), null, 0, null, 0, 148));
+
+        assertInstanceOf(PeerPath.ViaHub.class, pathBetween(peer(4, "192.0.2.4"), other, hub(1)));
+    }
+
+    @Test
     void spokeReachesOtherNodesThroughFirstHub() throws Exception {
         Member self = peer(3, "127.0.0.3");
         connectOnDemand(self);

@@ -186,9 +186,7 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
     @Order(8)
     @Test
     void nodeWithoutNftKeepsItsTunnelDownUnderAPolicy() {
-        NamespaceTestHost host = addHost("bare");
-        String hideNft = "mount --bind /dev/null $(command -v nft) && exec \"$@\"";
-        host.setWrapper(List.of("sh", "-c", hideNft, "-"));
+        NamespaceTestHost host = withoutNft(addHost("bare"));
         FabricNode bare = cluster.addPeer(host);
         peer.host().awaitPing(bare.v4());
 

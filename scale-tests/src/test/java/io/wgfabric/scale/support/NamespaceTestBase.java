@@ -91,6 +91,12 @@ public abstract class NamespaceTestBase {
         return host;
     }
 
+    /** Hides the nft program from the host's agent. */
+    protected static NamespaceTestHost withoutNft(NamespaceTestHost host) {
+        host.setWrapper(List.of("sh", "-c", "mount --bind /dev/null $(command -v nft) && exec \"$@\"", "-"));
+        return host;
+    }
+
     /** Allows TCP only to an HTTP proxy of the host's own. Requires tinyproxy. */
     protected final NamespaceTestHost behindProxy(NamespaceTestHost host) {
         NamespaceTestHost proxy = addHost("proxy-" + host);
