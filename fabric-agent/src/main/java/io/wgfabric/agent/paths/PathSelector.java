@@ -11,6 +11,7 @@ import io.wgfabric.agent.wireguard.WireGuardChange;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
@@ -79,7 +80,7 @@ public final class PathSelector implements AutoCloseable {
         private @Nullable ObservedPeerState entry(Member peer, InterfaceSlot slot) {
             ObservedInterfaceState observed = slot == InterfaceSlot.MAIN ? actual.main() : actual.spare();
             ObservedPeerState entry = observed.peers().get(peer.keys().key(slot));
-            return entry != null && keys.apply(slot).publicKey().equals(observed.publicKey()) ? entry : null;
+            return entry != null && Objects.equals(keys.apply(slot).publicKey(), observed.publicKey()) ? entry : null;
         }
 
         private boolean isLive(Member peer, InterfaceSlot slot) {
@@ -215,14 +216,20 @@ public final class PathSelector implements AutoCloseable {
         return path;
     }
 
-    /** A restarted agent recognizes the fallback to a hub by an entry that has no allowed IPs. */
+    /**
+     * Returns whether the pair uses a hub because its direct tunnel failed. A restarted agent finds the peer's addresses
+     * in the allowed IPs of that hub.
+     */
     private boolean hasFallenBack(Input input, Member peer) {
         PeerPath previous = selected.get(peer.id());
         if (previous != null) {
             return previous instanceof PeerPath.ViaHub viaHub && viaHub.attempt() != null;
         }
-        ObservedPeerState entry = input.entry(peer, InterfaceSlot.MAIN);
-        return entry != null && entry.allowedIps().isEmpty();
+        List<Prefix> prefixes = peer.addresses().stream().map(Address::toPrefix).toList();
+        return input.netmap().members().stream()
+                .filter(member -> member.isHub() && !member.id().equals(peer.id()))
+                .map(member -> input.actual().main().peers().get(member.keys().main()))
+                .anyMatch(entry -> entry != null && !Collections.disjoint(entry.allowedIps(), prefixes));
     }
 
     /** Returns the paths of those peers that connect on demand. */

@@ -31,7 +31,7 @@ final class StaticPathSelector {
     /**
      * @param hub the hub between the two nodes, or null if there is none
      * @param isLive whether the direct tunnel has a session
-     * @param hasFallenBack whether the pair uses a hub because the direct tunnel failed. Only a session ends that
+     * @param hasFallenBack whether the pair uses a hub because the direct tunnel failed, which lasts until the tunnel has a session
      */
     PeerPath select(
             Netmap netmap,
@@ -43,9 +43,9 @@ final class StaticPathSelector {
             Instant now) {
         boolean rotating = self.usesSpare() || peer.usesSpare();
         boolean reachable = Reachability.isDirectlyReachable(self, peer);
-        Instant since = isLive || (rotating && !hasFallenBack)
-                ? now
-                : lastSession.getOrDefault(peer.id(), hasFallenBack ? now.minus(DIRECT_TIMEOUT) : now);
+        // A restarted agent must not grant a failed tunnel another timeout.
+        Instant assumed = hasFallenBack ? now.minus(DIRECT_TIMEOUT) : now;
+        Instant since = isLive || (rotating && !hasFallenBack) ? now : lastSession.getOrDefault(peer.id(), assumed);
         lastSession.put(peer.id(), since);
         Duration overdue = Duration.between(since.plus(DIRECT_TIMEOUT), now);
 

@@ -279,7 +279,8 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
     @Test
     void staticPeerStaysOnHubAfterAgentRestart() throws IOException {
         Member other = peer(3, "192.0.2.3");
-        entries.put(other.keys().main(), new ObservedPeerState(Set.of(), null, 0, null, 0, 148));
+        Set<Prefix> viaHub = Set.copyOf(prefixes("10.9.0.1/32", "10.9.0.3/32"));
+        entries.put(hub(1).keys().main(), new ObservedPeerState(viaHub, null, 0, now, 1_000, 1_000));
 
         assertInstanceOf(PeerPath.ViaHub.class, pathBetween(peer(4, "192.0.2.4"), other, hub(1)));
     }

@@ -1,11 +1,13 @@
 package io.wgfabric.scale.nat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.PingStats;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -27,18 +29,20 @@ final class HubFallbackTest extends NamespaceTestBase {
 
     @Test
     void keyRotationsLoseNoPacket() {
-        assertLossless("both rotate their keys", () -> {
+        assertLossless("both peers rotate their keys", () -> {
             cluster.rotateKeys(peer);
             cluster.rotateKeys(staticPeer);
         });
     }
 
     @Test
-    void agentRestartLosesNoPacket() {
-        assertLossless("an agent restarts", () -> {
-            staticPeer.kill();
-            staticPeer.restart();
-            change("dns", "add", "restarted", "CNAME", "m1");
+    void agentRestartsLoseNoPacket() {
+        assertLossless("both agents restart", () -> {
+            for (FabricNode node : List.of(staticPeer, peer)) {
+                node.kill();
+                node.restart();
+                change("dns", "add", "restarted-" + node, "CNAME", "m1");
+            }
         });
     }
 
@@ -47,5 +51,7 @@ final class HubFallbackTest extends NamespaceTestBase {
 
         table.addRow(scenario, stats);
         assertEquals(0, stats.lost());
+        assertTrue(
+                peer.allowedIps(cluster.manager()).contains(staticPeer.v4().toPrefix()), "the pair must use the hub");
     }
 }
