@@ -31,7 +31,7 @@ final class StaticPathSelector {
     /**
      * @param hub the hub between the two nodes, or null if there is none
      * @param isLive whether the direct tunnel has a session
-     * @param hasFallenBack whether the pair uses a hub because the direct tunnel failed, which lasts until the tunnel has a session
+     * @param hasFallenBack whether the pair uses a hub because the direct tunnel failed
      */
     PeerPath select(
             Netmap netmap,
@@ -43,7 +43,7 @@ final class StaticPathSelector {
             Instant now) {
         boolean rotating = self.usesSpare() || peer.usesSpare();
         boolean reachable = Reachability.isDirectlyReachable(self, peer);
-        // A restarted agent must not grant a failed tunnel another timeout.
+        // After an agent restart, a pair that is already on a hub counts as timed out, so that it stays there.
         Instant assumed = hasFallenBack ? now.minus(DIRECT_TIMEOUT) : now;
         Instant since = isLive || (rotating && !hasFallenBack) ? now : lastSession.getOrDefault(peer.id(), assumed);
         lastSession.put(peer.id(), since);
