@@ -11,7 +11,7 @@
 
   <artifactId>simulation</artifactId>
   <name>WireGuard Fabric Test Kit</name>
-  <description>The test kit: cluster simulator, history checker, test clusters in network namespaces or containers, and the fabric lab command.</description>
+  <description>The test kit: history checker, test clusters in network namespaces or containers, and the fabric lab command.</description>
 
   <properties>
     <module.name>io.wgfabric.simulation</module.name>
@@ -43,11 +43,6 @@
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -1,4 +1,4 @@
-package io.wgfabric.simulation.simulator;
+package io.wgfabric.core.simulation;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection;
@@ -33,7 +33,7 @@ import java.util.TreeSet;
 
 /** Generates random commands that are usually valid in the current state. Node IDs are never reused. */
 final class RandomStateCommandGenerator {
-    static final Actor SYSTEM = Actor.system("world");
+    static final Actor SYSTEM = Actor.system("simulation");
 
     private static final NodeEndpoints ENDPOINTS = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
 
@@ -65,11 +65,11 @@ final class RandomStateCommandGenerator {
         return new GeneratedCommand(
                 SYSTEM,
                 switch (roll) {
-                    case 12 -> new Command.RemoveNode(node.id(), "it left");
+                    case 12 -> new Command.RemoveNode(node.id(), "decommissioned");
                     case 13 ->
                         new Command.QuarantineNode(
                                 node.id(),
-                                "it looks odd",
+                                "suspicious traffic",
                                 random.nextBoolean() ? null : Duration.ofHours(1 + random.nextInt(99)));
                     case 14 -> endQuarantine(nodes, node);
                     case 15 -> new Command.RevokeToken(recentToken(random), random.nextInt(6) == 0);
