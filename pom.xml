@@ -37,7 +37,6 @@
     <module>fabric-netstack</module>
     <module>fabric-api</module>
     <module>fabric-core</module>
-    <module>fabric-raft</module>
     <module>fabric-jgroups</module>
     <module>fabric-agent</module>
     <module>fabric-test</module>
@@ -138,11 +137,6 @@
       <dependency>
         <groupId>io.wgfabric</groupId>
         <artifactId>fabric-core</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.wgfabric</groupId>
-        <artifactId>fabric-raft</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -287,35 +281,10 @@
       </dependency>
       <dependency>
         <groupId>io.netty</groupId>
-        <artifactId>netty-codec-http</artifactId>
+        <artifactId>netty-bom</artifactId>
         <version>${netty.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-codec-socks</artifactId>
-        <version>${netty.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-handler</artifactId>
-        <version>${netty.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-transport-classes-epoll</artifactId>
-        <version>${netty.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-transport-native-epoll</artifactId>
-        <version>${netty.version}</version>
-        <classifier>linux-x86_64</classifier>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-transport-native-epoll</artifactId>
-        <version>${netty.version}</version>
-        <classifier>linux-aarch_64</classifier>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>io.javalin</groupId>
@@ -753,7 +722,6 @@
                   <include>io.wgfabric.core.wire.ApiProblemType</include>
                   <include>io.wgfabric.core.wire.StatusResponse*</include>
                   <include>io.wgfabric.javalin.http.FabricPlugin*</include>
-                  <include>io.wgfabric.jgroups.JGroups*</include>
                   <include>io.wgfabric.core.EmbeddedFabric*</include>
                   <include>io.wgfabric.core.Tenant*</include>
                   <include>io.wgfabric.core.TokenIssuer*</include>

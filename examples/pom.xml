@@ -10,7 +10,7 @@
   </parent>
 
   <artifactId>examples</artifactId>
-  <description>Example application that embeds the library: a store for edge devices, on Spring Boot, and on Javalin with either replication engine.</description>
+  <description>Example application that embeds the library: a store for edge devices, on Spring Boot and on Javalin.</description>
 
   <properties>
     <!-- Spring needs commons-logging, which is banned in the library modules. -->
@@ -26,10 +26,6 @@
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-manager</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-jgroups</artifactId>
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>

@@ -44,11 +44,6 @@
       </dependency>
       <dependency>
         <groupId>io.wgfabric</groupId>
-        <artifactId>fabric-raft</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.wgfabric</groupId>
         <artifactId>fabric-jgroups</artifactId>
         <version>${project.version}</version>
       </dependency>

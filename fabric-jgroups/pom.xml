@@ -11,7 +11,7 @@
 
   <artifactId>fabric-jgroups</artifactId>
   <name>WireGuard Fabric jgroups-raft Engine</name>
-  <description>The replicated log on jgroups-raft, with a fixed list of members.</description>
+  <description>The replicated log on jgroups-raft.</description>
 
   <properties>
     <module.name>io.wgfabric.jgroups</module.name>

@@ -21,7 +21,7 @@
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-raft</artifactId>
+      <artifactId>fabric-jgroups</artifactId>
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>
@@ -47,11 +47,6 @@
       <groupId>jakarta.servlet</groupId>
       <artifactId>jakarta.servlet-api</artifactId>
       <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-jgroups</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.awaitility</groupId>

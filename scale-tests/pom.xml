@@ -29,22 +29,6 @@
       <artifactId>simulation</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-jgroups</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.wgfabric</groupId>
-      <artifactId>examples</artifactId>
-      <version>${project.version}</version>
-      <!-- The suites run only the Javalin example. -->
-      <exclusions>
-        <exclusion>
-          <groupId>org.springframework.boot</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
     </dependency>

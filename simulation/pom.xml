@@ -36,11 +36,6 @@
       <artifactId>opentest4j</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-jgroups</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit</artifactId>
       <scope>test</scope>

@@ -53,11 +53,4 @@ class ExampleApplicationTest {
             assertSellsBox(shop.node("m1"), directory);
         }
     }
-
-    @Test
-    void javalinShopSellsBoxOnJGroupsRaft(@TempDir Path directory) throws IOException {
-        try (FabricCluster shop = start(JavalinJGroupsExample.class, 1)) {
-            assertSellsBox(shop.node("m1"), directory);
-        }
-    }
 }

@@ -14,6 +14,7 @@ import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.core.wire.BuildVersion;
 import java.io.IOException;
+import java.io.ObjectInputFilter;
 import java.io.PrintStream;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
@@ -54,10 +55,23 @@ public final class FabricMain {
 
     /** Runs a {@code fabric} command and returns its exit status. May be called only once per process. */
     public static int run(String... arguments) {
+        if (arguments.length > 0 && arguments[0].equals("server")) {
+            rejectJavaSerialization();
+        }
         int status = !startsNode(arguments)
                 ? delegate(List.of(arguments))
                 : arguments[0].equals("peer") ? runAgent(arguments) : NOT_HANDLED;
         return status == NOT_HANDLED ? RootCommand.run(arguments) : status;
+    }
+
+    /**
+     * A manager reads no serialized Java objects, but JGroups is able to. The filter makes sure that it never does,
+     * unless the operator has set another one with {@code -Djdk.serialFilter}.
+     */
+    private static void rejectJavaSerialization() {
+        if (ObjectInputFilter.Config.getSerialFilter() == null) {
+            ObjectInputFilter.Config.setSerialFilter(ObjectInputFilter.Config.createFilter("!*"));
+        }
     }
 
     private static int runAgent(String[] arguments) {

@@ -73,7 +73,7 @@ final class ServerCommand {
     private static final Duration INITIAL_TOKEN_TTL = Duration.ofHours(24);
 
     static ManagerDependencies environment(PrintWriter err) {
-        return environment(err, ReplicatedLogFactory::builtIn);
+        return environment(err, ReplicatedLogFactory::overTcp);
     }
 
     private static ManagerDependencies environment(PrintWriter err, ReplicatedLogFactory replication) {

@@ -100,7 +100,7 @@ final class ServerOptions {
             defaultValue = "${env:FABRIC_ELECTION_TIMEOUT}",
             description = "Raft election timeout in milliseconds; use the same value on all managers"
                     + " (env FABRIC_ELECTION_TIMEOUT). Not stored, so pass it at every start."
-                    + " Default: adapts to the network.")
+                    + " It grows up to fourfold on a slow network. Default: 600.")
     private @Nullable Integer electionTimeout;
 
     @Mixin
@@ -109,13 +109,13 @@ final class ServerOptions {
     /** Returns a factory for the Raft log. Unlike the other options, the election timeout is not persisted. */
     ReplicatedLogFactory replication() {
         if (electionTimeout == null) {
-            return ReplicatedLogFactory::builtIn;
+            return ReplicatedLogFactory::overTcp;
         }
         if (electionTimeout < MIN_ELECTION_TIMEOUT_MILLIS || electionTimeout > MAX_ELECTION_TIMEOUT_MILLIS) {
             throw new IllegalArgumentException("--election-timeout must be between " + MIN_ELECTION_TIMEOUT_MILLIS
                     + " and " + MAX_ELECTION_TIMEOUT_MILLIS + " ms, but was " + electionTimeout);
         }
-        return ReplicatedLogFactory.builtIn(Duration.ofMillis(electionTimeout));
+        return ReplicatedLogFactory.overTcp(Duration.ofMillis(electionTimeout));
     }
 
     Path dataDir() {

@@ -54,7 +54,7 @@ final class BrowserTestCluster implements AutoCloseable {
         nodes = new SimulatedNodes(root, pairReporter);
         ManagerDependencies environment = new ManagerDependencies(
                 RestServer.FRONTEND,
-                ReplicatedLogFactory::builtIn,
+                ReplicatedLogFactory::overTcp,
                 new FakeAgentLauncher(),
                 InstantSource.system(),
                 line -> {});

@@ -6,124 +6,116 @@ import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.core.log.ReplicatedStateMachine;
-import java.net.InetSocketAddress;
-import java.nio.file.Files;
+import io.wgfabric.jgroups.membership.MemberId;
+import io.wgfabric.jgroups.raft.MemberConfig;
+import io.wgfabric.jgroups.raft.RaftMember;
+import io.wgfabric.jgroups.transport.MemberNetwork;
+import io.wgfabric.jgroups.transport.TransportConfig;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
-import org.jgroups.JChannel;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import javax.net.ssl.SSLContext;
+import org.jgroups.protocols.raft.RAFT;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replicated log on jgroups-raft, with a fixed list of members. Its {@code ELECTION2}, {@code RAFT} and {@code
- * REDIRECT} protocols elect the leader, replicate and commit, on a {@code FORK} of a JGroups channel.
+ * The replicated log on jgroups-raft, whose {@code ELECTION2}, {@code RAFT} and {@code REDIRECT} protocols elect the
+ * leader, replicate and commit. Members authenticate each other with their own certificates.
+ *
+ * <p>A cluster starts with one voter, whose directory {@link StoppedRaftLog#create} prepares. Every other member starts
+ * with an empty directory, catches up as a learner, and is promoted by {@link #addVoter}. So does a voter that has lost
+ * its directory: it keeps its name, but does not vote until it is added again.
  *
  * <pre>{@code
- * ReplicatedLog log = JGroupsReplicatedLog.builder(directory, "a", List.of("a", "b", "c"))
- *         .onTcp(new InetSocketAddress(7800), addresses, secret)
+ * StoppedRaftLog.create(directory, "shop", "m1", null);
+ * ReplicatedLog log = JGroupsReplicatedLog.builder(directory, "shop", "m1")
+ *         .network(new TcpNetwork(bind, advertised, () -> otherMembers))
+ *         .tls(context, identities)
  *         .build();
+ * log.start(replica);
  * }</pre>
  *
- * <p>It differs from the built-in engine in these ways:
- *
- * <ul>
- *   <li>Members cannot be added or removed. To replace one, start it with the same ID and an empty directory while all
- *       others are running; it counts in elections again once it has caught up. Acknowledged commands can be lost
- *       otherwise: a majority of empty directories forms a new cluster, and an empty member follows even a leader that
- *       has been replaced.
- *   <li>A {@link #barrier} is a log entry, so a linearizable read costs a synced write.
- *   <li>{@link #close} does not transfer leadership; the other members elect a new leader.
- *   <li>Members trust each other to state their own IDs.
- * </ul>
- *
- * <p>On the module path, jgroups-raft needs these JVM options:
- *
- * <pre>
- * --add-opens org.jgroups.raft/org.jgroups.protocols.raft=org.jgroups
- * --add-opens org.jgroups.raft/org.jgroups.protocols.raft.election=org.jgroups
- * </pre>
- *
- * <p>Thread-safe.
+ * <p>Thread-safe. Callbacks on the returned stages run on one internal thread, and must not block.
  */
 public final class JGroupsReplicatedLog implements ReplicatedLog {
     private static final System.Logger LOG = System.getLogger(JGroupsReplicatedLog.class.getName());
+    private static final String ENGINE = describeEngine();
 
-    private final Path directory;
-    private final Membership membership;
-    private final long snapshotEvery;
-    private final Callable<MainChannel> channelSource;
+    private final MemberConfig config;
     private final List<Runnable> statusListeners = new CopyOnWriteArrayList<>();
-
     private volatile BiConsumer<String, byte[]> broadcastListener = (sender, datagram) -> {};
     private volatile RaftLogMetricsListener metrics = RaftLogMetricsListener.NONE;
     private volatile @Nullable RaftMember member;
     private volatile boolean closed;
 
-    private JGroupsReplicatedLog(
-            Path directory, Membership membership, long snapshotEvery, Callable<MainChannel> channelSource) {
-        this.directory = directory;
-        this.membership = membership;
-        this.snapshotEvery = snapshotEvery;
-        this.channelSource = channelSource;
+    private JGroupsReplicatedLog(MemberConfig config) {
+        this.config = config;
     }
 
     /**
-     * Returns a builder for one member.
+     * Returns a builder for one member. Both names consist of 1 to 64 letters, digits, dots, dashes or underscores.
      *
-     * @param directory this member's data directory; created if it does not exist
-     * @param self this member's Raft ID
-     * @param members the Raft IDs of all 1 to 9 members, in any order. An ID consists of up to 128 letters, digits and
-     *     {@code ._:[]-}. The list must be the same on every member, and cannot change after the first start.
+     * @param directory the member's data directory; created if missing. Only one process can use it at a time
+     * @param cluster a name that no other cluster has, such as the random cluster ID
+     * @param self the member's permanent name, which its certificate must prove
+     * @throws IllegalArgumentException if a name is invalid
      */
-    public static Builder builder(Path directory, String self, List<String> members) {
-        return new Builder(directory, self, members);
+    public static Builder builder(Path directory, String cluster, String self) {
+        return new Builder(directory, MemberId.requireName(cluster), MemberId.requireName(self));
     }
 
-    /** Returns whether this engine has written to a directory. The member may be running or stopped. */
-    public static boolean isDataDirectory(Path directory) {
-        return Files.exists(directory.resolve(DurableLog.MEMBER_FILE));
+    /** An application that repackages its dependencies may have dropped the file with the version. */
+    private static String describeEngine() {
+        var properties = new Properties();
+        try (InputStream in =
+                RAFT.class.getResourceAsStream("/META-INF/maven/org.jgroups/jgroups-raft/pom.properties")) {
+            properties.load(Objects.requireNonNullElse(in, InputStream.nullInputStream()));
+        } catch (IOException e) {
+            LOG.log(System.Logger.Level.DEBUG, "Cannot read the version of jgroups-raft", e);
+        }
+        return ("jgroups-raft " + properties.getProperty("version", "")).strip();
     }
 
-    /**
-     * {@inheritDoc}
-     *
-     * @throws ReplicatedLogException also if the JGroups stack is unsafe; the message names each setting to change
-     */
+    @Override
+    public String engine() {
+        return ENGINE;
+    }
+
     @Override
     public synchronized void start(ReplicatedStateMachine replica) {
         if (member != null || closed) {
             throw new IllegalStateException("the log can be started only once");
         }
-        MainChannel channel = null;
         try {
-            channel = channelSource.call();
-            var started = new RaftMember(directory, membership, snapshotEvery, channel, replica, new Dispatcher());
-            member = started;
-            started.start();
+            var created = new RaftMember(config, replica, new Dispatcher());
+            member = created;
+            created.start();
         } catch (Exception e) {
             close();
-            if (channel != null) {
-                channel.close();
-            }
-            if (e instanceof InterruptedException) {
-                Thread.currentThread().interrupt();
-            }
-            throw e instanceof ReplicatedLogException failure
-                    ? failure
-                    : new ReplicatedLogException(
-                            Outcome.NOT_APPLIED,
-                            "cannot start Raft member '" + membership.self() + "': " + e.getMessage(),
-                            e);
+            throw new ReplicatedLogException(Outcome.NOT_APPLIED, "cannot start the Raft log: " + describe(e), e);
         }
+    }
+
+    /** Skips the exceptions without a message of their own in which JGroups wraps a failure. */
+    private static String describe(Throwable failure) {
+        Throwable cause = failure.getCause();
+        boolean isWrapper = failure.getClass() == Exception.class || failure.getClass() == RuntimeException.class;
+        return isWrapper && cause != null ? describe(cause) : String.valueOf(failure.getMessage());
     }
 
     @Override
@@ -131,18 +123,39 @@ public final class JGroupsReplicatedLog implements ReplicatedLog {
         if (command.length > MAX_COMMAND_BYTES) {
             return notApplied("command must be at most " + MAX_COMMAND_BYTES + " bytes");
         }
-        return propose(Proposal.Kind.COMMAND, command.clone(), timeout);
+        RaftMember current = member;
+        return current == null ? notApplied("the log is not running") : current.append(command.clone(), timeout);
     }
 
-    /** Appends an empty entry and waits until this member has applied it. A subsequent read is linearizable. */
     @Override
     public CompletionStage<Void> barrier(Duration timeout) {
-        return propose(Proposal.Kind.NOOP, new byte[0], timeout).thenAccept(result -> {});
+        return call(current -> current.barrier(timeout));
     }
 
-    private CompletionStage<byte[]> propose(Proposal.Kind kind, byte[] command, Duration timeout) {
+    @Override
+    public CompletionStage<Void> addVoter(String memberId, Duration timeout) {
+        return call(current -> current.changeVoter(MemberId.requireName(memberId), true, timeout));
+    }
+
+    @Override
+    public CompletionStage<Void> removeVoter(String memberId, Duration timeout) {
+        return call(current -> current.changeVoter(MemberId.requireName(memberId), false, timeout));
+    }
+
+    @Override
+    public CompletionStage<Void> snapshot() {
+        return call(RaftMember::snapshot);
+    }
+
+    private CompletionStage<Void> call(Function<RaftMember, CompletableFuture<byte[]>> request) {
         RaftMember current = member;
-        return current == null ? notApplied("the log is not running") : current.propose(kind, command, timeout);
+        return current == null
+                ? notApplied("the log is not running")
+                : request.apply(current).thenAccept(result -> {});
+    }
+
+    private static <T> CompletionStage<T> notApplied(String message) {
+        return CompletableFuture.failedFuture(new ReplicatedLogException(Outcome.NOT_APPLIED, message));
     }
 
     @Override
@@ -151,33 +164,14 @@ public final class JGroupsReplicatedLog implements ReplicatedLog {
         if (current != null) {
             return current.status();
         }
-        String self = membership.self();
-        RaftMemberStatus.Role role = closed ? RaftMemberStatus.Role.HALTED : RaftMemberStatus.Role.FOLLOWER;
-        return new RaftMemberStatus(self, role, null, 0, 0, 0, membership.members(), Set.of(self));
+        var role = closed ? RaftMemberStatus.Role.HALTED : RaftMemberStatus.Role.LEARNER;
+        return new RaftMemberStatus(
+                config.name(), role, null, 0, 0, 0, 0, Collections.emptySortedSet(), Set.of(config.name()));
     }
 
     @Override
     public void onStatusChange(Runnable listener) {
         statusListeners.add(listener);
-    }
-
-    /** Succeeds if the member is in the fixed member list, and fails with {@link Outcome#NOT_APPLIED} otherwise. */
-    @Override
-    public CompletionStage<Void> addVoter(String memberId, Duration timeout) {
-        return requireUnchanged(membership.members().contains(memberId), "add", memberId);
-    }
-
-    /** Succeeds if the member is not in the fixed member list, and fails with {@link Outcome#NOT_APPLIED} otherwise. */
-    @Override
-    public CompletionStage<Void> removeVoter(String memberId, Duration timeout) {
-        return requireUnchanged(!membership.members().contains(memberId), "remove", memberId);
-    }
-
-    private CompletionStage<Void> requireUnchanged(boolean unchanged, String verb, String memberId) {
-        return unchanged
-                ? CompletableFuture.completedFuture(null)
-                : notApplied("cannot " + verb + " Raft member '" + memberId + "': the jgroups-raft engine has the fixed"
-                        + " member list " + membership.members() + "; use the built-in engine to change membership");
     }
 
     @Override
@@ -187,7 +181,7 @@ public final class JGroupsReplicatedLog implements ReplicatedLog {
         }
         RaftMember current = member;
         if (current != null) {
-            current.broadcast(datagram.clone());
+            current.broadcast(datagram);
         }
     }
 
@@ -214,28 +208,18 @@ public final class JGroupsReplicatedLog implements ReplicatedLog {
     }
 
     @Override
-    public CompletionStage<Void> snapshot() {
-        RaftMember current = member;
-        return current == null ? notApplied("the log is not running") : current.snapshot();
-    }
-
-    /** Stops this member and unlocks its directory. An application's channel stays connected. Idempotent. */
-    @Override
     public synchronized void close() {
         closed = true;
         RaftMember current = member;
         if (current != null) {
+            current.handOverLeadership();
             current.close();
         }
     }
 
-    /** Returns the main channel of a started log, so that tests can inject faults. */
-    JChannel channel() {
-        return Objects.requireNonNull(member).channel();
-    }
-
-    private static <T> CompletionStage<T> notApplied(String message) {
-        return CompletableFuture.failedFuture(new ReplicatedLogException(Outcome.NOT_APPLIED, message));
+    /** Returns the member of a started log, so that tests can inject faults. */
+    RaftMember member() {
+        return Objects.requireNonNull(member);
     }
 
     private final class Dispatcher implements RaftMember.Listeners {
@@ -245,12 +229,12 @@ public final class JGroupsReplicatedLog implements ReplicatedLog {
         }
 
         @Override
-        public void statusChanged() {
+        public void onStatusChange() {
             statusListeners.forEach(this::run);
         }
 
         @Override
-        public void broadcastReceived(String sender, byte[] datagram) {
+        public void onBroadcast(String sender, byte[] datagram) {
             run(() -> broadcastListener.accept(sender, datagram));
         }
 
@@ -263,131 +247,114 @@ public final class JGroupsReplicatedLog implements ReplicatedLog {
         }
     }
 
-    /** Configures a member. Call exactly one of {@link #onTcp}, {@link #onChannel} and {@link #onStack}. */
+    /** Configures a member. {@link #network} and {@link #tls} are required. Not thread-safe. */
     public static final class Builder {
-        private static final int MIN_SECRET_LENGTH = 32;
         private static final long MAX_SNAPSHOT_INTERVAL_BYTES = 256 << 20;
 
         private final Path directory;
+        private final String cluster;
         private final String self;
-        private final List<String> members;
-        private String clusterName = "wgfabric";
-        private long snapshotEvery = 8 << 20;
-        private boolean trustTransport;
-        /** Runs in {@link #build} and returns the part that runs in {@link JGroupsReplicatedLog#start}. */
-        private @Nullable BiFunction<Membership, Boolean, Callable<MainChannel>> transport;
+        private long epoch = 1;
+        private @Nullable MemberNetwork network;
+        private @Nullable SSLContext tls;
+        private Function<X509Certificate[], Optional<String>> identities = chain -> Optional.empty();
+        private Predicate<String> allowedMembers = name -> true;
+        private Predicate<InetAddress> allowedSources = address -> true;
+        private Duration electionTimeout = Duration.ofMillis(600);
+        private long snapshotBytes = 8 << 20;
 
-        private Builder(Path directory, String self, List<String> members) {
+        private Builder(Path directory, String cluster, String self) {
             this.directory = directory;
+            this.cluster = cluster;
             this.self = self;
-            this.members = List.copyOf(members);
         }
 
-        /** Sets the cluster name, which has the syntax of a Raft ID and cannot change. Default: {@code wgfabric}. */
-        public Builder clusterName(String name) {
-            clusterName = name;
+        /**
+         * Sets the cluster's epoch, which each disaster recovery increments. Members in different epochs never connect,
+         * which fences off those that a recovery left behind. Default: 1.
+         */
+        public Builder epoch(long value) {
+            epoch = value;
+            return this;
+        }
+
+        /** Sets how the members reach each other: over TCP, or through an application's JGroups channel. */
+        public Builder network(MemberNetwork memberNetwork) {
+            network = memberNetwork;
             return this;
         }
 
         /**
-         * Connects the members over TCP with mutual TLS 1.3, on one port.
+         * Sets the credentials for mutual TLS 1.3.
          *
-         * @param bind the local address to listen on
-         * @param addresses the address of every member by Raft ID. Unresolved names of other members are looked up
-         *     repeatedly; this member's name must resolve at startup.
-         * @param secret at least 32 random characters, the same on every member. The TLS key is derived from it, and
-         *     anyone who can reach the port can test guesses offline, so do not use a passphrase.
-         * @throws IllegalArgumentException if the secret is too short or the addresses do not match the members
+         * @param context presents this member's certificate; its trust manager decides who can complete a handshake
+         * @param memberNames maps a certificate chain, leaf first, to the member that it currently identifies. It is
+         *     called for every message, so it must be fast. If it returns empty, the connection is closed
          */
-        public Builder onTcp(InetSocketAddress bind, Map<String, InetSocketAddress> addresses, String secret) {
-            if (secret.length() < MIN_SECRET_LENGTH) {
-                throw new IllegalArgumentException("the secret must have at least " + MIN_SECRET_LENGTH
-                        + " characters; generate one with 'openssl rand -base64 32'");
-            }
-            Map<String, InetSocketAddress> copy = Map.copyOf(addresses);
-            if (!copy.keySet().equals(Set.copyOf(members))) {
-                throw new IllegalArgumentException(
-                        "addresses must have exactly the keys " + members + ", but has " + addresses.keySet());
-            }
-            return transport((membership, trusted) ->
-                    () -> MainChannel.owned(TcpStack.create(membership, bind, copy, secret), membership));
-        }
-
-        /**
-         * Shares the application's channel, whose own receiver and messages are unaffected. {@link #build} adds {@code
-         * FORK} if it is missing and puts the Raft ID into the channel's address, so connect the channel after that
-         * call; the log waits for it. Close the log before the channel, or the log halts.
-         *
-         * <p>The stack needs {@code raft.NO_DUPES}, {@code pbcast.GMS}, {@code UNICAST3}, {@code MERGE3}, {@code
-         * FD_ALL3} and a {@linkplain #trustTransport secure transport}. It must not have diagnostics or other Raft
-         * protocols. Its timeouts and its bundler determine how long an unreachable member can delay the others.
-         */
-        public Builder onChannel(JChannel channel) {
-            return transport((membership, trusted) -> {
-                MainChannel borrowed = MainChannel.borrowed(channel, membership);
-                return () -> {
-                    new StackValidator(membership, trusted).validate(channel);
-                    return borrowed;
-                };
-            });
-        }
-
-        /**
-         * Creates a channel from an XML stack, with the requirements of {@link #onChannel}. The stack may list {@code
-         * raft.ELECTION2}, {@code raft.RAFT} and {@code raft.REDIRECT}. Their attributes must agree with this builder
-         * and be safe; the engine replaces the protocols with its subclasses.
-         *
-         * @param xml a class path resource or a file name
-         */
-        public Builder onStack(String xml) {
-            return transport((membership, trusted) -> () -> MainChannel.fromXml(xml, membership, trusted));
-        }
-
-        private Builder transport(BiFunction<Membership, Boolean, Callable<MainChannel>> newTransport) {
-            if (transport != null) {
-                throw new IllegalStateException("call only one of onTcp, onChannel and onStack");
-            }
-            transport = newTransport;
+        public Builder tls(SSLContext context, Function<X509Certificate[], Optional<String>> memberNames) {
+            tls = context;
+            identities = memberNames;
             return this;
         }
 
         /**
-         * Accepts an application's stack that does not use {@code TCP} with mutual TLS or {@code SHARED_LOOPBACK}.
-         * Anyone who can send messages on the channel controls the cluster, so call this only if members are
-         * authenticated and traffic is encrypted in another way, such as {@code AUTH} with {@code ASYM_ENCRYPT}, or a
-         * VPN.
+         * Restricts which members may connect. The filter is called for every message, and its result may change. A
+         * denied member is disconnected, unless it is a voter: it then still replicates, because the others may need
+         * its vote to remove it, but its commands, reads and broadcasts are dropped. Default: all are allowed.
          */
-        public Builder trustTransport() {
-            trustTransport = true;
+        public Builder allowedMembers(Predicate<String> filter) {
+            allowedMembers = filter;
+            return this;
+        }
+
+        /** Restricts the source addresses of TCP connections, before the TLS handshake. Default: all are allowed. */
+        public Builder allowedSources(Predicate<InetAddress> filter) {
+            allowedSources = filter;
             return this;
         }
 
         /**
-         * Sets how many bytes of entries trigger a snapshot, from 1 byte to 256 MiB. Entries since the last snapshot
-         * are also kept in memory. Default: 8 MiB.
+         * Sets how long a member waits for a silent leader, and a leader for a silent majority. The timeout grows up to
+         * fourfold while messages are delayed. Heartbeats are sent six times per timeout, or once per 1.5 timeouts
+         * while there are no commands. Use the same value on all members. Default: 600 ms.
+         *
+         * @throws IllegalArgumentException if the timeout is shorter than 10 ms
+         */
+        public Builder electionTimeout(Duration timeout) {
+            if (timeout.toMillis() < 10) {
+                throw new IllegalArgumentException("the election timeout must be at least 10 ms, but is " + timeout);
+            }
+            electionTimeout = timeout;
+            return this;
+        }
+
+        /**
+         * Sets how many bytes of entries trigger a snapshot. Entries since the last snapshot are also kept in memory.
+         * Default: 8 MiB.
+         *
+         * @throws IllegalArgumentException if the size is not between 1 byte and 256 MiB
          */
         public Builder snapshotEvery(long bytes) {
             if (bytes < 1 || bytes > MAX_SNAPSHOT_INTERVAL_BYTES) {
                 throw new IllegalArgumentException(
                         "snapshotEvery must be from 1 to " + MAX_SNAPSHOT_INTERVAL_BYTES + " bytes, but is " + bytes);
             }
-            snapshotEvery = bytes;
+            snapshotBytes = bytes;
             return this;
         }
 
         /**
-         * Returns a log that has not been started.
+         * Returns a log that has not been started. It touches neither the disk nor the network before then.
          *
-         * @throws IllegalArgumentException if a name or the member list is invalid, or the channel is already connected
-         * @throws IllegalStateException if no transport was chosen
+         * @throws IllegalStateException if the network or the TLS credentials are not set
          */
         public JGroupsReplicatedLog build() {
-            if (transport == null) {
-                throw new IllegalStateException("call one of onTcp, onChannel and onStack");
+            if (network == null || tls == null) {
+                throw new IllegalStateException("set the network and the TLS credentials before building the log");
             }
-            var membership = new Membership(clusterName, self, members);
-            return new JGroupsReplicatedLog(
-                    directory, membership, snapshotEvery, transport.apply(membership, trustTransport));
+            var transport = new TransportConfig(cluster + "/" + epoch, network, tls, identities, allowedSources);
+            return new JGroupsReplicatedLog(new MemberConfig(
+                    directory, cluster, self, transport, allowedMembers, electionTimeout, snapshotBytes));
         }
     }
 }

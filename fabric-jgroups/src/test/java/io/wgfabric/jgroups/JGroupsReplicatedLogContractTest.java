@@ -2,12 +2,11 @@ package io.wgfabric.jgroups;
 
 import io.wgfabric.core.log.contract.ReplicatedLogContractTest;
 import io.wgfabric.core.log.contract.ReplicatedLogTestCluster;
-import java.io.IOException;
 import java.nio.file.Path;
 
 final class JGroupsReplicatedLogContractTest extends ReplicatedLogContractTest {
     @Override
-    protected ReplicatedLogTestCluster newCluster(Path directory) throws IOException {
-        return new TcpCluster(directory);
+    protected ReplicatedLogTestCluster newCluster(Path directory) throws Exception {
+        return new TestCluster(directory);
     }
 }

@@ -8,6 +8,7 @@ import java.io.DataOutput;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -19,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jgroups.Address;
+import org.jgroups.JChannel;
 import org.jgroups.View;
 import org.jgroups.protocols.raft.ELECTION2;
 import org.jgroups.protocols.raft.RAFT;
@@ -27,18 +29,30 @@ import org.jgroups.raft.StateMachine;
 import org.jgroups.raft.util.Utils;
 import org.jgroups.stack.Protocol;
 
-/** Unmodified jgroups-raft behind the log interface, used as its manual describes. The channel owns its lifecycle. */
+/** Unmodified jgroups-raft behind the log interface, used as its manual describes. */
 final class StockRaftLog implements ReplicatedLog {
     private final RAFT raft = new RAFT();
     private final REDIRECT redirect = new REDIRECT();
+    private final JChannel channel;
+    private final String cluster;
 
-    StockRaftLog(Path directory, String id, List<String> members, long resendMillis) {
+    StockRaftLog(
+            Path directory, String id, List<String> members, long resendMillis, List<Protocol> below, String cluster)
+            throws Exception {
+        this.cluster = cluster;
         raft.raftId(id).members(members).logDir(directory.toString()).logUseFsync(true);
         raft.resendInterval(resendMillis).maxLogSize(Long.MAX_VALUE);
+        List<Protocol> protocols = new ArrayList<>(below);
+        protocols.addAll(List.of(new ELECTION2(), raft, redirect));
+        channel = new JChannel(protocols).name(id);
     }
 
-    List<Protocol> protocols() {
-        return List.of(new ELECTION2(), raft, redirect);
+    JChannel channel() {
+        return channel;
+    }
+
+    RAFT raft() {
+        return raft;
     }
 
     @Override
@@ -61,9 +75,16 @@ final class StockRaftLog implements ReplicatedLog {
 
             @Override
             public void writeContentTo(DataOutput out) throws IOException {
-                StateMachineAdapter.writeState(replica.snapshot().get(), out);
+                byte[] state = replica.snapshot().get();
+                out.writeInt(state.length);
+                out.write(state);
             }
         });
+        try {
+            channel.connect(cluster);
+        } catch (Exception e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     private static CompletableFuture<byte[]> call(Callable<CompletableFuture<byte[]>> request, Duration timeout) {
@@ -95,13 +116,19 @@ final class StockRaftLog implements ReplicatedLog {
     }
 
     @Override
+    public String engine() {
+        return "stock jgroups-raft";
+    }
+
+    @Override
     public RaftMemberStatus status() {
         Address leader = raft.leader();
-        View view = raft.getProtocolStack().getChannel().getView();
+        View view = channel.getView();
         return new RaftMemberStatus(
                 raft.raftId(),
                 raft.isLeader() ? RaftMemberStatus.Role.LEADER : RaftMemberStatus.Role.FOLLOWER,
                 leader == null ? null : Utils.extractRaftId(leader),
+                1,
                 raft.currentTerm(),
                 raft.commitIndex(),
                 raft.commitIndex(),
@@ -132,5 +159,7 @@ final class StockRaftLog implements ReplicatedLog {
     }
 
     @Override
-    public void close() {}
+    public void close() {
+        channel.close();
+    }
 }

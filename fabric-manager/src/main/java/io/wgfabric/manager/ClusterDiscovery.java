@@ -16,7 +16,6 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.SecretCipher;
-import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.RestApiDependencies;
@@ -36,7 +35,6 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -69,16 +67,9 @@ final class ClusterDiscovery {
      *
      * @param api {@code HOST:PORT} of the requester
      * @param replaces the manager whose data directory the requester has lost, as named by an earlier response
-     * @param engine the name of the requester's replication engine, or null for the built-in one
-     * @param members the requester's fixed member list, or null for the built-in engine
      */
     private record DiscoveryRequest(
-            String nonce,
-            String name,
-            String api,
-            @Nullable NodeId replaces,
-            @Nullable String engine,
-            @Nullable List<String> members) {}
+            String nonce, String name, String api, @Nullable NodeId replaces) {}
 
     /**
      * A manager's reply to another manager that is looking for a cluster to join. Exactly one component is set.
@@ -98,13 +89,8 @@ final class ClusterDiscovery {
     }
 
     private final SecretCipher sealer;
-    private final @Nullable String engine;
-    private final @Nullable List<String> fixedMembers;
 
-    /** @param engine the name of the replication engine, or null for the built-in one, whose members can change */
-    ClusterDiscovery(String secret, @Nullable String engine, List<String> members) {
-        this.engine = engine;
-        fixedMembers = engine == null ? null : members;
+    ClusterDiscovery(String secret) {
         sealer = new SecretCipher(
                         Bytes.sha256(secret.getBytes(StandardCharsets.UTF_8)).toArray())
                 .derive("discovery");
@@ -118,8 +104,7 @@ final class ClusterDiscovery {
     }
 
     private DiscoveryRequest newRequest(String name, HostPort self, @Nullable NodeId replaces) {
-        return new DiscoveryRequest(
-                UUID.randomUUID().toString(), name, self.toString(), replaces, engine, fixedMembers);
+        return new DiscoveryRequest(UUID.randomUUID().toString(), name, self.toString(), replaces);
     }
 
     private DiscoveryResponse query(HostPort member, DiscoveryRequest request) throws IOException {
@@ -214,13 +199,6 @@ final class ClusterDiscovery {
         } catch (CryptoException | JacksonException e) {
             return reject("shared secret mismatch; configure the same secret on all managers");
         }
-        if (!Objects.equals(engine, request.engine())) {
-            return reject("replication engine mismatch; configure the same engine on all managers");
-        }
-        if (!Objects.equals(fixedMembers, request.members())) {
-            return reject("member list mismatch; the " + engine + " engine cannot change its members, so configure "
-                    + fixedMembers + " on all managers");
-        }
         return responder
                 .apply(request)
                 .thenApply(response -> new RestResponse(
@@ -242,7 +220,7 @@ final class ClusterDiscovery {
         if (existing == null) {
             return issueToken(request, context);
         }
-        if (isRunning(existing, context)) {
+        if (context.fabric().log().status().connected().contains(existing.id().text())) {
             String message =
                     "manager " + existing.name() + " is already running with this name or address; choose another";
             throw new CommandRejectedException(new CommandRejection(CommandRejection.Reason.NAME_TAKEN, message));
@@ -256,16 +234,6 @@ final class ClusterDiscovery {
                 .submit(ACTOR, new RequestId("succeeded:" + existing.id()), removal)
                 .thenApply(CommandOutcome::orThrow)
                 .thenCompose(removed -> issueToken(request, context));
-    }
-
-    /**
-     * Returns whether a manager is running. With fixed members, the requester may itself be the member that is
-     * connected under that manager's address, so heartbeats decide.
-     */
-    private static boolean isRunning(Node manager, RestApiDependencies context) {
-        ReplicatedLog log = context.fabric().log();
-        return log.status().connected().contains(manager.id().text())
-                && !(log.hasFixedMembers() && context.presence().isOffline(manager.id()));
     }
 
     private static boolean hasAddress(Node manager, String api) {

@@ -8,15 +8,12 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.log.ReplicationEngine;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.RestApiDependencies;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
-import io.wgfabric.manager.server.FixedMembershipLauncher;
-import io.wgfabric.manager.server.FixedMembershipLauncher.Invitation;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
 import io.wgfabric.manager.server.ManagerDependencies;
 import io.wgfabric.manager.server.ManagerHttpServer;
@@ -44,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jgroups.JChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,9 +80,12 @@ public final class EmbeddedManager implements AutoCloseable {
      */
     public record Status(Phase phase, String detail) {}
 
-    /** Makes one attempt to start the manager on its replication engine. */
-    private interface Launcher {
-        ManagerServer start(ManagerDependencies environment) throws IOException;
+    /** A join token and the manager that issued it. */
+    private record Invitation(HostPort manager, String token) {
+        @Override
+        public String toString() {
+            return "Invitation[" + manager + "]";
+        }
     }
 
     private final Path dataDirectory;
@@ -94,7 +95,7 @@ public final class EmbeddedManager implements AutoCloseable {
     private final List<Prefix> pools;
     private final @Nullable Authorizer authorizer;
     private final ClusterDiscovery discovery;
-    private final Launcher launcher;
+    private final ReplicatedLogFactory replication;
     private final ManagerTlsConfig tls;
     private final Thread thread = new Thread(this::run, "fabric-manager");
     private final CompletableFuture<EmbeddedFabric> ready = new CompletableFuture<>();
@@ -115,12 +116,8 @@ public final class EmbeddedManager implements AutoCloseable {
         pools = builder.pools;
         authorizer = builder.authorizer;
         settings = withStoredPorts(builder.settings(self), dataDirectory);
-        ReplicationEngine engine = builder.engine;
-        discovery = new ClusterDiscovery(builder.secret, engine == null ? null : engine.name(), memberAddresses());
-        launcher = engine == null
-                ? this::startBuiltIn
-                : new FixedMembershipLauncher(
-                        dataDirectory, engine, members, builder.secret, pools, settings, new MemberDiscovery())::start;
+        discovery = new ClusterDiscovery(builder.secret);
+        replication = builder.replication;
         tls = new ManagerTlsConfig(self.host(), builder.certificate);
     }
 
@@ -256,14 +253,14 @@ public final class EmbeddedManager implements AutoCloseable {
     private ManagerServer openWithRetry() throws InterruptedException {
         ManagerDependencies environment = new ManagerDependencies(
                 new ApplicationHttpServer(),
-                ReplicatedLogFactory::builtIn,
+                replication,
                 new InProcessAgentLauncher(),
                 InstantSource.system(),
                 line -> updateStatus(Phase.STARTING, line));
         long backoffMillis = INITIAL_BACKOFF.toMillis();
         while (!closed) {
             try {
-                return launcher.start(environment);
+                return open(environment);
             } catch (IOException | RuntimeException e) {
                 if (!closed) {
                     updateStatus(Phase.STARTING, Objects.toString(e.getMessage(), e.toString()));
@@ -275,18 +272,19 @@ public final class EmbeddedManager implements AutoCloseable {
         throw new InterruptedException();
     }
 
-    private ManagerServer startBuiltIn(ManagerDependencies environment) throws IOException {
+    private ManagerServer open(ManagerDependencies environment) throws IOException {
         if (ManagerServer.exists(dataDirectory)) {
             return ManagerServer.run(dataDirectory, settings, otherMembers(), environment);
         }
         ManagerServer.clear(dataDirectory);
-        MemberDiscovery others = new MemberDiscovery();
-        others.setUninitialized(true);
-        Invitation invitation = others.find().orElse(null);
+        uninitialized = true;
+        tls.usePlaceholder();
+        Invitation invitation = findInvitation().orElse(null);
         if (invitation == null && !self.equals(members.get(0))) {
             throw new IOException("waiting for " + members.get(0) + " to bootstrap the cluster");
         }
-        others.setUninitialized(false);
+        uninitialized = false;
+        tls.setCertificate(null);
         return invitation == null
                 ? ManagerServer.init(dataDirectory, settings, pools, environment)
                 : ManagerServer.join(
@@ -297,41 +295,32 @@ public final class EmbeddedManager implements AutoCloseable {
         return members.stream().filter(member -> !member.equals(self)).toList();
     }
 
-    /** Queries the other members, and controls what this one replies to them. */
-    private final class MemberDiscovery implements FixedMembershipLauncher.Discovery {
-        @Override
-        public Optional<Invitation> find() throws IOException {
-            List<String> problems = new ArrayList<>();
-            for (HostPort otherMember : otherMembers()) {
-                ClusterDiscovery.DiscoveryResponse response;
-                try {
-                    response = discovery.query(otherMember, settings.name(), self);
-                } catch (IOException e) {
-                    problems.add(String.valueOf(e.getMessage()));
-                    continue;
-                }
-                if (response.token() != null) {
-                    return Optional.of(new Invitation(otherMember, response.token()));
-                }
-                if (!memberAddresses().equals(response.members())) {
-                    problems.add(otherMember + " has a different member list: configure the same list on all members");
-                }
+    /**
+     * Asks the other members for an invitation. Returns empty if all of them report that they have no cluster.
+     *
+     * @throws IOException if the answer is not known yet
+     */
+    private Optional<Invitation> findInvitation() throws IOException {
+        List<String> problems = new ArrayList<>();
+        for (HostPort otherMember : otherMembers()) {
+            ClusterDiscovery.DiscoveryResponse response;
+            try {
+                response = discovery.query(otherMember, settings.name(), self);
+            } catch (IOException e) {
+                problems.add(String.valueOf(e.getMessage()));
+                continue;
             }
-            if (!problems.isEmpty()) {
-                throw new IOException("cannot join or create a cluster: " + String.join("; ", problems));
+            if (response.token() != null) {
+                return Optional.of(new Invitation(otherMember, response.token()));
             }
-            return Optional.empty();
-        }
-
-        @Override
-        public void setUninitialized(boolean value) {
-            uninitialized = value;
-            if (value) {
-                tls.usePlaceholder();
-            } else {
-                tls.setCertificate(null);
+            if (!memberAddresses().equals(response.members())) {
+                problems.add(otherMember + " has a different member list: configure the same list on all members");
             }
         }
+        if (!problems.isEmpty()) {
+            throw new IOException("cannot join or create a cluster: " + String.join("; ", problems));
+        }
+        return Optional.empty();
     }
 
     private void updateStatus(Phase phase, String detail) {
@@ -388,7 +377,7 @@ public final class EmbeddedManager implements AutoCloseable {
         private @Nullable InetSocketAddress bind;
         private int replicationPort = ServerSettings.DEFAULT_REPLICATION_PORT;
         private boolean tunnel;
-        private @Nullable ReplicationEngine engine;
+        private ReplicatedLogFactory replication = ReplicatedLogFactory::overTcp;
         private @Nullable Authorizer authorizer;
         private @Nullable X509ExtendedKeyManager certificate;
 
@@ -447,15 +436,17 @@ public final class EmbeddedManager implements AutoCloseable {
         }
 
         /**
-         * Replicates with the given engine, such as {@code JGroupsEngine.tcp()}, instead of the built-in one. Use the
-         * same engine and replication port on all members. A data directory cannot change engines.
+         * Replicates through the application's JGroups channel, such as that of an embedded Infinispan, instead of a
+         * TCP port of its own. Call this on all members, before the channel connects. The application connects and
+         * closes the channel as before.
          *
-         * <p>The member list is then fixed for the life of the cluster. Creating a join token for a manager, and
-         * removing or quarantining a manager, are rejected; quorum recovery refuses the data directory. A member that
-         * has lost its disk rejoins under its address as soon as the others have a quorum without it.
+         * <p>The channel's other members receive no messages, and need no change. Managers authenticate and encrypt
+         * their traffic with their own certificates, so the channel need not be secure.
+         *
+         * @throws IllegalArgumentException if the channel has been connected, or its stack lacks {@code UNICAST3}
          */
-        public Builder engine(ReplicationEngine replicationEngine) {
-            engine = replicationEngine;
+        public Builder channel(JChannel applicationChannel) {
+            replication = ReplicatedLogFactory.onChannel(applicationChannel);
             return this;
         }
 
@@ -486,8 +477,7 @@ public final class EmbeddedManager implements AutoCloseable {
         /**
          * Starts the manager on a background thread and returns immediately.
          *
-         * @throws IllegalArgumentException if the local member cannot be determined, a port is out of range, or the
-         *     engine rejects the configuration
+         * @throws IllegalArgumentException if the local member cannot be determined, or a port is out of range
          */
         public EmbeddedManager start() {
             List<HostPort> matches = members.stream()

@@ -38,7 +38,7 @@ import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the startup of embedded managers on the built-in engine. */
+/** Tests the startup of embedded managers. */
 class EmbeddedManagerTest extends EmbeddedManagerTestBase {
     private EmbeddedManager start(int number) throws IOException {
         return start(member(number, "disk", allMembers, SECRET));

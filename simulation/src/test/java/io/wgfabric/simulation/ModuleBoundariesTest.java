@@ -2,7 +2,6 @@ package io.wgfabric.simulation;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -10,24 +9,13 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Enforces the module dependency rules. docs/concepts/architecture.md describes the modules. */
 final class ModuleBoundariesTest {
-    private static final Pattern DEPENDENCY = Pattern.compile(
-            "(?s)<dependency>\\s*<groupId>(.+?)</groupId>\\s*<artifactId>(.+?)</artifactId>(.*?)</dependency>");
-
     private static JavaClasses productionClasses = new ClassFileImporter().importClasses();
 
     @BeforeAll
@@ -67,7 +55,6 @@ final class ModuleBoundariesTest {
         assertNoDependency(
                 "io.wgfabric.core..",
                 "io.wgfabric.jgroups..",
-                "io.wgfabric.raft..",
                 "io.wgfabric.agent..",
                 "io.wgfabric.manager..",
                 "io.wgfabric.javalin..",
@@ -79,27 +66,9 @@ final class ModuleBoundariesTest {
     }
 
     @Test
-    void replicationDoesNotDependOnAgentOrServer() {
-        assertNoDependency(
-                "io.wgfabric.raft..",
-                "io.wgfabric.agent..",
-                "io.wgfabric.manager..",
-                "io.wgfabric.javalin..",
-                "io.wgfabric.cli..",
-                "io.wgfabric.simulation..",
-                "io.javalin..");
-    }
-
-    @Test
-    void builtInEngineDoesNotDependOnJGroups() {
-        assertNoDependency("io.wgfabric.raft..", "org.jgroups..", "io.wgfabric.jgroups..");
-    }
-
-    @Test
-    void jgroupsEngineDependsOnlyOnCoreAndApi() {
+    void replicationDependsOnlyOnCoreAndApi() {
         assertNoDependency(
                 "io.wgfabric.jgroups..",
-                "io.wgfabric.raft..",
                 "io.wgfabric.agent..",
                 "io.wgfabric.manager..",
                 "io.wgfabric.javalin..",
@@ -110,35 +79,10 @@ final class ModuleBoundariesTest {
     }
 
     @Test
-    void serverDoesNotShipJGroups() throws IOException {
-        Set<String> shipped = runtimeDependencies("fabric-cli");
-
-        assertTrue(shipped.contains("io.netty:netty-handler"), "transitive dependencies are missing: " + shipped);
-        assertEquals(
-                List.of(),
-                shipped.stream().filter(name -> name.contains("jgroups")).toList());
-    }
-
-    /** Returns {@code group:artifact} of what a module needs at run time, following this project's POMs. */
-    private static Set<String> runtimeDependencies(String module) throws IOException {
-        Set<String> names = new TreeSet<>();
-        Matcher dependency = DEPENDENCY.matcher(Files.readString(Path.of("..", module, "pom.xml")));
-        while (dependency.find()) {
-            if (!dependency.group(3).matches("(?s).*<scope>(test|provided)<.*")) {
-                names.add(dependency.group(1) + ":" + dependency.group(2));
-                if (dependency.group(1).equals("io.wgfabric")) {
-                    names.addAll(runtimeDependencies(dependency.group(2)));
-                }
-            }
-        }
-        return names;
-    }
-
-    @Test
     void agentDoesNotDependOnRaftOrServer() {
         assertNoDependency(
                 "io.wgfabric.agent..",
-                "io.wgfabric.raft..",
+                "io.wgfabric.jgroups..",
                 "io.wgfabric.manager..",
                 "io.wgfabric.javalin..",
                 "io.wgfabric.cli..",

@@ -64,7 +64,11 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
         if (wide) {
             RaftInfo raft = status.raft();
             String progress = ", committed " + raft.committed() + ", applied " + raft.applied();
-            appendField(out, "Raft", raft.role() + ", term " + raft.term() + progress);
+            appendField(out, "Engine", status.engine());
+            appendField(
+                    out,
+                    "Raft",
+                    raft.role() + ", generation " + raft.generation() + ", term " + raft.term() + progress);
             header.addAll(List.of("VOTER", "SUPPORTS"));
         }
         TextTable table = TextTable.of(header);

@@ -34,7 +34,7 @@ public final class CdsTrainingRun {
     private static final List<String> MODULES = List.of(
             "fabric-api",
             "fabric-core",
-            "fabric-raft",
+            "fabric-jgroups",
             "fabric-agent",
             "fabric-manager",
             "javalin-adapter",
@@ -65,7 +65,7 @@ public final class CdsTrainingRun {
         ServerSettings settings = settings(freePort(), freePort());
         ManagerDependencies environment = new ManagerDependencies(
                 RestServer.FRONTEND,
-                ReplicatedLogFactory::builtIn,
+                ReplicatedLogFactory::overTcp,
                 new InProcessAgentLauncher(),
                 InstantSource.system(),
                 progress -> {});

@@ -179,7 +179,7 @@ class ClockSkewTest extends ClusterTestBase {
         ClusterClock clock = new ClusterClock(
                 localClock,
                 InstantSource.system(),
-                () -> new RaftMemberStatus("m1", RaftMemberStatus.Role.FOLLOWER, "m2", 1, 1, 1, voters, voters),
+                () -> new RaftMemberStatus("m1", RaftMemberStatus.Role.FOLLOWER, "m2", 1, 1, 1, 1, voters, voters),
                 datagram -> {});
         ManagerCertificateRenewer renewer =
                 new ManagerCertificateRenewer(store, ManagerCredentials.of(store), clock, manager.settings());

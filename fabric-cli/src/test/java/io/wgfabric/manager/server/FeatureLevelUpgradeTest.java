@@ -16,16 +16,16 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.log.RaftLogMetricsListener;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.jgroups.raft.Proposal;
+import io.wgfabric.jgroups.storage.DurableLog;
 import io.wgfabric.manager.storage.DataDirectory;
-import io.wgfabric.raft.consensus.PersistentRaftState;
-import io.wgfabric.raft.consensus.RaftEntry;
-import io.wgfabric.raft.wal.WriteAheadLog;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -34,6 +34,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.jgroups.protocols.raft.LogEntries;
+import org.jgroups.protocols.raft.LogEntry;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -120,7 +122,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
         server.close();
         IdentityStore.Identity identity =
                 new IdentityStore(DataDirectory.nodeDirectory(cluster.dataDirectory("m1"))).identity();
-        appendUnknownCommand(cluster.dataDirectory("m1").resolve("raft"), identity.cluster() + "/" + identity.node());
+        appendUnknownCommand(cluster.dataDirectory("m1").resolve("raft"), identity);
 
         CapturedCliResult result = CapturedCliResult.executeIn(cluster.dataDirectory("m1"), "server", "run");
 
@@ -130,18 +132,21 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
         assertTrue(text.contains("software is too old") && text.contains("'fold-space/3'"), text);
     }
 
-    private static void appendUnknownCommand(Path raft, String owner) throws IOException {
-        try (WriteAheadLog log = WriteAheadLog.open(raft, owner)) {
-            PersistentRaftState restored = log.persistentState();
-            RaftEntry last = restored.entries().get(restored.entries().size() - 1);
+    private static void appendUnknownCommand(Path raft, IdentityStore.Identity owner) throws IOException {
+        DurableLog log = DurableLog.open(
+                raft, owner.cluster().text(), owner.node().text(), () -> RaftLogMetricsListener.NONE, failure -> {});
+        try {
             Command command = new InternalCommand.RaiseLevel(3);
             byte[] known = StateCodec.encode(
                     new CommandEnvelope(Instant.EPOCH, Actor.system("newer"), new RequestId("newer"), command));
             byte[] unknown = new String(known, StandardCharsets.UTF_8)
                     .replace("raise-level/1", "fold-space/3")
                     .getBytes(StandardCharsets.UTF_8);
-            RaftEntry entry = new RaftEntry(last.index() + 1, last.term(), RaftEntry.Kind.COMMAND, 0, 0, unknown);
-            log.append(List.of(entry), entry.index());
+            byte[] proposal = new Proposal(Proposal.Kind.COMMAND, log.currentTerm(), 0, 0, unknown).encode();
+            var entries = LogEntries.create(new LogEntry(log.currentTerm(), proposal));
+            log.commitIndex(log.append(log.lastAppended() + 1, entries));
+        } finally {
+            log.release();
         }
     }
 }

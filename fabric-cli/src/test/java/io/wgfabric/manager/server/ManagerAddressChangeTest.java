@@ -41,7 +41,7 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
 
     private final ManagerDependencies environment = new ManagerDependencies(
             RestServer.FRONTEND,
-            ReplicatedLogFactory::builtIn,
+            ReplicatedLogFactory::overTcp,
             TestCluster.environment().agentLauncher(),
             TestCluster.environment().clock(),
             progressMessages::add);

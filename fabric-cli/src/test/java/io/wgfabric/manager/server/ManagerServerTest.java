@@ -112,14 +112,13 @@ class ManagerServerTest extends ClusterTestBase {
         String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
         cluster.join("m2", token);
         AtomicBoolean partitioned = new AtomicBoolean();
-        ReplicatedLogFactory partitionable = config -> ReplicatedLogFactory.builtIn(new ReplicatedLogFactory.LogConfig(
+        ReplicatedLogFactory partitionable = config -> ReplicatedLogFactory.overTcp(new ReplicatedLogFactory.LogConfig(
                 config.cluster(),
                 config.epoch(),
                 config.self(),
                 config.bind(),
                 config.advertised(),
                 config.directory(),
-                config.bootstrap(),
                 config.managers(),
                 config.tls(),
                 chain -> partitioned.get()
@@ -167,7 +166,7 @@ class ManagerServerTest extends ClusterTestBase {
 
     private static ManagerDependencies faultInjectingEnvironment(List<FaultInjectingLog> logs) {
         return TestCluster.environment(config -> {
-            FaultInjectingLog log = new FaultInjectingLog(ReplicatedLogFactory.builtIn(config));
+            FaultInjectingLog log = new FaultInjectingLog(ReplicatedLogFactory.overTcp(config));
             logs.add(log);
             return log;
         });

@@ -50,10 +50,15 @@ public final class InMemoryReplicatedLog implements ReplicatedLog {
     }
 
     @Override
+    public String engine() {
+        return "in-memory";
+    }
+
+    @Override
     public synchronized RaftMemberStatus status() {
         SortedSet<String> self = new TreeSet<>(Set.of(SELF));
         RaftMemberStatus.Role role = closed ? RaftMemberStatus.Role.HALTED : RaftMemberStatus.Role.LEADER;
-        return new RaftMemberStatus(SELF, role, SELF, 1, index, index, self, self);
+        return new RaftMemberStatus(SELF, role, SELF, 1, 1, index, index, self, self);
     }
 
     @Override

@@ -41,6 +41,9 @@ public interface ReplicatedLog extends AutoCloseable {
      */
     CompletionStage<Void> barrier(Duration timeout);
 
+    /** Returns the name and version of the replication engine, such as {@code jgroups-raft 1.1.4.Final}. */
+    String engine();
+
     /** Returns the Raft status as this member knows it, which may be out of date. */
     RaftMemberStatus status();
 
@@ -49,17 +52,14 @@ public interface ReplicatedLog extends AutoCloseable {
 
     /**
      * Promotes a Raft learner to voter once it has caught up. Does nothing if it is already a voter. May be called on
-     * any member. Only one membership change runs at a time.
+     * any member. Completes once the new voters have committed an entry together.
      */
     CompletionStage<Void> addVoter(String memberId, Duration timeout);
 
-    /** Removes a Raft voter, if present. A leader that removes itself transfers leadership first. */
+    /**
+     * Removes a Raft voter, if present. The leader transfers leadership before it is removed. Fails for the only voter.
+     */
     CompletionStage<Void> removeVoter(String memberId, Duration timeout);
-
-    /** Returns whether the voters are a fixed list, so that managers can be neither added nor removed. */
-    default boolean hasFixedMembers() {
-        return false;
-    }
 
     /**
      * Sends a datagram to all other connected members. The size limit is {@value #MAX_DATAGRAM_BYTES} bytes. Delivery

@@ -325,10 +325,6 @@ public final class FabricStateReplica implements Fabric {
                 return CompletableFuture.completedFuture(
                         new CommandOutcome.Rejected(before.revision(), rejected.rejection()));
             }
-            FabricState after = dryRun.state();
-            if (log.hasFixedMembers() && FixedMembershipRule.isViolatedBy(actor, command, before, after)) {
-                return denied(FixedMembershipRule.MESSAGE);
-            }
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(notApplied("cannot evaluate the command: " + e.getMessage(), e));
         }

@@ -37,6 +37,9 @@ public final class AtomicFiles {
     private static final String UID = "unix:uid";
     private static final int ROOT_UID = 0;
 
+    /** The JDK copies each write into a native buffer, which the thread then keeps. */
+    private static final int MAX_WRITE_BYTES = 1 << 18;
+
     private AtomicFiles() {}
 
     /** Creates a directory and its parents with mode 0700. Leaves an existing directory unchanged. */
@@ -79,9 +82,9 @@ public final class AtomicFiles {
             Files.deleteIfExists(tempFile);
             Set<StandardOpenOption> options = EnumSet.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
             try (var channel = FileChannel.open(tempFile, options, permissions(file, OWNER_FILE))) {
-                ByteBuffer buffer = ByteBuffer.wrap(bytes);
-                while (buffer.hasRemaining()) {
-                    channel.write(buffer);
+                for (int offset = 0; offset < bytes.length; ) {
+                    offset += channel.write(
+                            ByteBuffer.wrap(bytes, offset, Math.min(MAX_WRITE_BYTES, bytes.length - offset)));
                 }
                 if (ownerSource != null && isPosix(file)) {
                     copyOwner(ownerSource, tempFile);

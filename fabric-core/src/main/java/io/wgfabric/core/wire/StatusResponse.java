@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the node count per status, and {@code total}; active devices are not counted
  * @param tokens the number of stored join tokens, including unusable ones
  * @param pools the networks from which overlay addresses are allocated
+ * @param engine the replication engine and its version, such as {@code jgroups-raft 1.1.4.Final}
  * @param raft the responding manager's position in the Raft log
  * @param time the state of the clocks; absent in the response of a 0.1.0 manager
  * @param policy the problems of the access policy; absent if it has none, or if the caller is a peer
@@ -53,6 +54,7 @@ public record StatusResponse(
         SortedMap<String, Integer> nodes,
         int tokens,
         List<Prefix> pools,
+        String engine,
         RaftInfo raft,
         @Nullable ClusterTimeInfo time,
         @Nullable PolicyProblems policy,
@@ -108,10 +110,15 @@ public record StatusResponse(
      * The Raft status of the responding manager.
      *
      * @param role its role in the current term
-     * @param term the current election term
+     * @param generation increases whenever the voters change or the leader hands leadership over
+     * @param term the election term within the generation, starting at 1
      * @param committed the index of the last log entry known to be committed
      * @param applied the index of the last log entry applied to the state
      */
     public record RaftInfo(
-            @TextOf(RaftMemberStatus.Role.class) String role, long term, long committed, long applied) {}
+            @TextOf(RaftMemberStatus.Role.class) String role,
+            long generation,
+            long term,
+            long committed,
+            long applied) {}
 }

@@ -70,7 +70,7 @@ class NodeExpiryAndRotationTest {
             }
             RaftMemberStatus.Role role = isLeader ? RaftMemberStatus.Role.LEADER : RaftMemberStatus.Role.FOLLOWER;
             String leader = isLeader ? "m" : "other";
-            return new RaftMemberStatus("m", role, leader, 1, 0, 0, new TreeSet<>(List.of("m")), Set.of("m"));
+            return new RaftMemberStatus("m", role, leader, 1, 1, 0, 0, new TreeSet<>(List.of("m")), Set.of("m"));
         });
     }
 

@@ -47,7 +47,7 @@ class RaftVoterControllerTest {
         return stub(ReplicatedLog.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "status" ->
                 new RaftMemberStatus(
-                        M1, RaftMemberStatus.Role.LEADER, M1, 1, 0, 0, new TreeSet<>(voters), Set.copyOf(connected));
+                        M1, RaftMemberStatus.Role.LEADER, M1, 1, 1, 0, 0, new TreeSet<>(voters), Set.copyOf(connected));
             case "addVoter", "removeVoter" -> {
                 changes.add(method.getName() + " " + arguments[0]);
                 yield CompletableFuture.completedFuture(null);

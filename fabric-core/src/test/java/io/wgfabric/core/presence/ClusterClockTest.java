@@ -36,8 +36,8 @@ class ClusterClockTest {
         }
         for (String id : voters) {
             skew.put(id, Duration.ZERO);
-            RaftMemberStatus status =
-                    new RaftMemberStatus(id, RaftMemberStatus.Role.FOLLOWER, "m1", 1, 1, 1, voters, Set.copyOf(voters));
+            RaftMemberStatus status = new RaftMemberStatus(
+                    id, RaftMemberStatus.Role.FOLLOWER, "m1", 1, 1, 1, 1, voters, Set.copyOf(voters));
             InMemoryReplicatedLog delegate = new InMemoryReplicatedLog();
             ReplicatedLog log = stub(ReplicatedLog.class, (proxy, method, arguments) -> {
                 if (method.getName().equals("broadcast")) {

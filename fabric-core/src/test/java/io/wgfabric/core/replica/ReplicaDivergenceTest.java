@@ -331,10 +331,15 @@ class ReplicaDivergenceTest {
         }
 
         @Override
+        public String engine() {
+            return "test";
+        }
+
+        @Override
         public RaftMemberStatus status() {
             Set<String> connected = online.contains(self) ? Set.copyOf(online) : Set.of(self);
             return new RaftMemberStatus(
-                    self, RaftMemberStatus.Role.FOLLOWER, "a", 1, 0, 0, new TreeSet<>(VOTERS), connected);
+                    self, RaftMemberStatus.Role.FOLLOWER, "a", 1, 1, 0, 0, new TreeSet<>(VOTERS), connected);
         }
 
         @Override

@@ -157,7 +157,7 @@ final class SimulatedManager {
         Set<String> connected =
                 cluster.managers.stream().map(SimulatedManager::id).collect(Collectors.toSet());
         return new RaftMemberStatus(
-                id, RaftMemberStatus.Role.FOLLOWER, null, 1, appliedIndex, appliedIndex, cluster.voters, connected);
+                id, RaftMemberStatus.Role.FOLLOWER, null, 1, 1, appliedIndex, appliedIndex, cluster.voters, connected);
     }
 
     private void broadcast(byte[] datagram) {

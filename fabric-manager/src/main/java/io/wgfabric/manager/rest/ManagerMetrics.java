@@ -144,7 +144,11 @@ final class ManagerMetrics implements AutoCloseable {
                         .filter(node -> c.presence().tunnelDownReason(node.id()).isPresent()
                                 && !c.presence().isOffline(node.id()))
                         .count());
-        raftGauge("fabric.raft.term", "Current Raft term", RaftMemberStatus::term);
+        raftGauge(
+                "fabric.raft.generation",
+                "Current Raft generation; increases with each membership change and leadership handover",
+                RaftMemberStatus::generation);
+        raftGauge("fabric.raft.term", "Current Raft term within the generation", RaftMemberStatus::term);
         raftGauge(
                 "fabric.raft.leader",
                 "1 if this manager is the Raft leader, otherwise 0",

@@ -110,7 +110,8 @@ final class StatusResource {
                 countByStatus(context, view),
                 view.tokens().size(),
                 cluster.pools(),
-                new RaftInfo(log.role().text(), log.term(), log.commitIndex(), log.appliedIndex()),
+                context.fabric().log().engine(),
+                new RaftInfo(log.role().text(), log.generation(), log.term(), log.commitIndex(), log.appliedIndex()),
                 time(view, context.fabric().clock()),
                 caller.isPeer() ? null : policyProblems.detect(cluster, view),
                 BuildVersion.text());

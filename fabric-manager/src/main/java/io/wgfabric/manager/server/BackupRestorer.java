@@ -16,13 +16,13 @@ import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.replica.OfflineStateLoader;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.state.model.FabricState;
+import io.wgfabric.jgroups.StoppedRaftLog;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.DataDirectory.EpochState;
 import io.wgfabric.manager.storage.FailedInitCleanupHook;
 import io.wgfabric.manager.storage.PassphraseProvider;
 import io.wgfabric.manager.storage.SealingKeyFile;
 import io.wgfabric.manager.storage.ServerSettings;
-import io.wgfabric.raft.StoppedNodeRaftLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -120,11 +120,11 @@ public final class BackupRestorer {
                     baseAddresses.withKey(keyFile.managerKey().publicKey());
             directory.saveEpoch(new EpochState(epoch, true, null));
             NodeId self = manager.self();
-            StoppedNodeRaftLog.create(
+            StoppedRaftLog.create(
                     directory.raftDirectory(), header.cluster().text(), self.text(), StateCodec.encode(state));
             fabric = new RaftReplicaLauncher(
                             header.cluster(), self, manager.credentials(), new ManagerAddressBook(self))
-                    .open(epoch, settings, directory, false, environment);
+                    .open(epoch, settings, directory, environment);
             Actor actor = Actor.system(user);
             BootstrapCommandSubmitter.submit(
                     fabric, actor, "recover:" + epoch, new RecoverCluster(epoch, self, reason));

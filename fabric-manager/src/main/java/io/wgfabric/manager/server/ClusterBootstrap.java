@@ -73,20 +73,9 @@ final class ClusterBootstrap {
     void commit(
             FabricStateReplica fabric, DataDirectory directory, ServerSettings settings, AdvertisedAddresses advertised)
             throws IOException {
-        createCluster(fabric);
-        ManagerLauncher.storeInitial(manager, directory, settings, advertised);
-        addFirstManager(manager.keyring(), fabric, directory, advertised);
-    }
-
-    void createCluster(FabricStateReplica fabric) {
         BootstrapCommandSubmitter.submit(fabric, ACTOR, "init:bootstrap", bootstrap);
-    }
-
-    /** Registers the manager whose identity is in the directory, and raises the feature level to its own. Idempotent. */
-    static void addFirstManager(
-            ClusterKeyring keyring, FabricStateReplica fabric, DataDirectory directory, AdvertisedAddresses advertised)
-            throws IOException {
-        ManagerLauncher.registerInitial(keyring, fabric, ACTOR, directory, advertised);
+        ManagerLauncher.storeInitial(manager, directory, settings, advertised);
+        ManagerLauncher.registerInitial(manager.keyring(), fabric, ACTOR, directory, advertised);
         int level = advertised.services().maxFeatureLevel();
         if (level > fabric.view().cluster().orElseThrow().level()) {
             BootstrapCommandSubmitter.submit(fabric, ACTOR, "init:level", new RaiseLevel(level));

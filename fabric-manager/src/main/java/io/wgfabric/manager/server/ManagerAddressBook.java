@@ -68,7 +68,7 @@ final class ManagerAddressBook {
      * Returns a one-line message about the disconnected managers. It names them, the addresses being tried, and what to
      * do.
      */
-    String describeMissing(RaftMemberStatus log, boolean fixedMembers) {
+    String describeMissing(RaftMemberStatus log) {
         String missing = log.voters().stream()
                 .filter(id -> !log.connected().contains(id))
                 .map(id -> names.getOrDefault(id, id))
@@ -78,9 +78,6 @@ final class ManagerAddressBook {
             return "waiting for a majority of the managers to respond";
         }
         String managers = missing.isEmpty() ? "the other managers" : missing;
-        if (fixedMembers) {
-            return "waiting for a majority of the managers: trying to reach " + managers + "; start them";
-        }
         String addresses = String.join(", ", new TreeSet<>(known.replication()));
         return "waiting for a majority of the managers: trying to reach " + managers + " at " + addresses
                 + "; start them, or pass their new addresses with 'fabric server run --manager HOST'";

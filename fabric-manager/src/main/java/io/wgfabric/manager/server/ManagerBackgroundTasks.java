@@ -254,9 +254,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
             return;
         }
         if (logBackoff.isDue(now)) {
-            LOGGER.log(
-                    Level.WARNING,
-                    addressBook.describeMissing(log, context.fabric().log().hasFixedMembers()));
+            LOGGER.log(Level.WARNING, addressBook.describeMissing(log));
         }
         ManagerRemovalDetector detector = removalDetector;
         if (detector == null) {

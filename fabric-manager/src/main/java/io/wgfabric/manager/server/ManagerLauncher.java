@@ -23,6 +23,7 @@ import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.InternalCommand.JoinNode;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.jgroups.StoppedRaftLog;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.FailedInitCleanupHook;
 import io.wgfabric.manager.storage.HostPort;
@@ -69,8 +70,13 @@ final class ManagerLauncher {
             AdvertisedAddresses advertised =
                     baseAddresses.withKey(keyFile.managerKey().publicKey());
             ManagerAddressBook addressBook = new ManagerAddressBook(bootstrap.self());
+            StoppedRaftLog.create(
+                    directory.raftDirectory(),
+                    bootstrap.cluster().text(),
+                    bootstrap.self().text(),
+                    null);
             fabric = new RaftReplicaLauncher(bootstrap.cluster(), bootstrap.self(), credentials, addressBook)
-                    .open(directory.epoch().number(), settings, directory, true, environment);
+                    .open(directory.epoch().number(), settings, directory, environment);
             bootstrap.commit(fabric, directory, settings, advertised);
             directory.saveOperator(bootstrap.operatorFile(advertised.services().api()));
             directory.saveSettings(settings);
@@ -110,7 +116,7 @@ final class ManagerLauncher {
     }
 
     /** Joins the cluster with a token, and stores the manager's identity, keys and settings. */
-    static SealingKeyFile enroll(
+    private static SealingKeyFile enroll(
             DataDirectory directory,
             ServerSettings settings,
             String token,
@@ -205,7 +211,7 @@ final class ManagerLauncher {
             Path dataDirectory, ServerSettings settings, List<HostPort> managers, ManagerDependencies environment)
             throws IOException {
         // Skip the WireGuard ports, which this manager's interfaces may still hold from the previous run.
-        PortChecker.checkProcessPorts(settings, environment.frontend());
+        PortChecker.checkProcessPorts(settings, environment);
         DataDirectory directory = DataDirectory.open(dataDirectory);
         SealingKeyFile keyFile;
         AdvertisedAddresses baseAddresses;
@@ -258,8 +264,8 @@ final class ManagerLauncher {
     }
 
     /** Checks that the manager in this directory may restart with these settings. */
-    static void requireRestartable(DataDirectory directory, ServerSettings settings, ManagerDependencies environment)
-            throws IOException {
+    private static void requireRestartable(
+            DataDirectory directory, ServerSettings settings, ManagerDependencies environment) throws IOException {
         ServerSettings stored = directory.settings();
         if (!settings.name().equals(stored.name()) || !settings.interfaceName().equals(stored.interfaceName())) {
             throw new IOException("cannot change the name or interface of a manager after it has joined (name "
@@ -290,7 +296,7 @@ final class ManagerLauncher {
 
     /** Checks that this machine can run a manager with these settings. Returns the addresses to advertise. */
     static AdvertisedAddresses preflight(ServerSettings settings, ManagerDependencies environment) throws IOException {
-        PortChecker.check(settings, environment.frontend());
+        PortChecker.check(settings, environment);
         if (settings.tunnel()) {
             environment.agentLauncher().check(settings);
         }
@@ -314,7 +320,7 @@ final class ManagerLauncher {
             ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
             ManagerAddressBook addressBook = loadAddressBook(directory, identity.node(), environment.clock());
             fabric = new RaftReplicaLauncher(identity.cluster(), identity.node(), credentials, addressBook)
-                    .open(epoch.number(), settings, directory, false, environment);
+                    .open(epoch.number(), settings, directory, environment);
             if (!epoch.begun()) {
                 directory.saveEpoch(epoch.withLog());
             }
@@ -333,23 +339,6 @@ final class ManagerLauncher {
             cleanUp(directory, fabric, false);
             throw e;
         }
-    }
-
-    /** Like {@link #resume}, for a replica that is already running. On failure, the caller closes the replica. */
-    static ManagerServer serve(
-            DataDirectory directory,
-            ServerSettings settings,
-            AdvertisedAddresses baseAddresses,
-            FabricStateReplica fabric,
-            ManagerDependencies environment)
-            throws IOException {
-        IdentityStore.Identity identity = directory.identityStore().identity();
-        SealingKeyFile keyFile = SealingKeyFile.open(directory.sealingKey(settings), environment.passphrase());
-        ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
-        ManagerAddressBook addressBook = loadAddressBook(directory, identity.node(), environment.clock());
-        new RaftReplicaLauncher(identity.cluster(), identity.node(), credentials, addressBook).track(fabric);
-        return serveWhenCurrent(
-                directory, settings, baseAddresses, addressBook, fabric, environment, keyFile, credentials);
     }
 
     private static ManagerServer serveWhenCurrent(

@@ -13,8 +13,8 @@ import java.net.ServerSocket;
 public final class PortChecker {
     private PortChecker() {}
 
-    static void check(ServerSettings settings, ManagerHttpServer frontend) throws IOException {
-        checkProcessPorts(settings, frontend);
+    static void check(ServerSettings settings, ManagerDependencies environment) throws IOException {
+        checkProcessPorts(settings, environment);
         if (settings.tunnel()) {
             try {
                 UdpPortAvailabilityChecker.requireFreeWireGuard(settings.wireguardPort(), settings.sparePort());
@@ -40,10 +40,12 @@ public final class PortChecker {
      * Checks that the manager's ports are free. Skips the WireGuard ports, which stay bound while the manager is
      * stopped.
      */
-    static void checkProcessPorts(ServerSettings settings, ManagerHttpServer frontend) throws IOException {
-        frontend.check(settings);
+    static void checkProcessPorts(ServerSettings settings, ManagerDependencies environment) throws IOException {
+        environment.frontend().check(settings);
         InetAddress bind = bindAddress(settings);
-        requireFreeTcp(bind, settings.replicationPort(), "--replication-port");
+        if (environment.logFactory().usesReplicationPort()) {
+            requireFreeTcp(bind, settings.replicationPort(), "--replication-port");
+        }
         if (settings.stunPort() != 0) {
             requireFreeUdp(bind, settings.stunPort());
         }

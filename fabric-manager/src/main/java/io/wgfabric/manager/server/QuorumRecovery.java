@@ -18,13 +18,13 @@ import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.replica.OfflineStateLoader;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.jgroups.StoppedRaftLog;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.DataDirectory.EpochState;
 import io.wgfabric.manager.storage.DataDirectory.ManagerAddresses;
 import io.wgfabric.manager.storage.DataDirectory.PendingRecovery;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;
-import io.wgfabric.raft.StoppedNodeRaftLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -95,7 +95,7 @@ public final class QuorumRecovery implements AutoCloseable {
         }
         OfflineStateLoader replay = new OfflineStateLoader();
         boolean voter;
-        try (StoppedNodeRaftLog log = openStoppedLog(directory, identity)) {
+        try (StoppedRaftLog log = openStoppedLog(directory, identity)) {
             log.replay(replay);
             voter = log.voters().contains(identity.node().text());
         }
@@ -114,9 +114,9 @@ public final class QuorumRecovery implements AutoCloseable {
         }
     }
 
-    private static StoppedNodeRaftLog openStoppedLog(DataDirectory directory, IdentityStore.Identity identity)
+    private static StoppedRaftLog openStoppedLog(DataDirectory directory, IdentityStore.Identity identity)
             throws IOException {
-        return StoppedNodeRaftLog.open(
+        return StoppedRaftLog.open(
                 directory.raftDirectory(),
                 identity.cluster().text(),
                 identity.node().text());
@@ -242,7 +242,7 @@ public final class QuorumRecovery implements AutoCloseable {
     }
 
     void makeSoleVoter() throws IOException {
-        try (StoppedNodeRaftLog log = openStoppedLog(directory, identity)) {
+        try (StoppedRaftLog log = openStoppedLog(directory, identity)) {
             log.forceSingleVoter();
         }
     }
@@ -253,7 +253,7 @@ public final class QuorumRecovery implements AutoCloseable {
         ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
         RaftReplicaLauncher launcher =
                 new RaftReplicaLauncher(identity.cluster(), self, credentials, new ManagerAddressBook(self));
-        try (FabricStateReplica fabric = launcher.open(plan.epoch(), settings, directory, false, environment)) {
+        try (FabricStateReplica fabric = launcher.open(plan.epoch(), settings, directory, environment)) {
             RecoverCluster recover = new RecoverCluster(plan.epoch(), self, pending.reason());
             BootstrapCommandSubmitter.submit(fabric, Actor.system(pending.who()), "recover:" + plan.epoch(), recover);
             return fabric.view().revision();

@@ -35,11 +35,7 @@ final class RaftReplicaLauncher {
 
     /** Opens the Raft log, restores the persisted state, and starts replicating. */
     FabricStateReplica open(
-            long epoch,
-            ServerSettings settings,
-            DataDirectory directory,
-            boolean bootstrap,
-            ManagerDependencies environment)
+            long epoch, ServerSettings settings, DataDirectory directory, ManagerDependencies environment)
             throws IOException {
         // Certificates are validated with the local clock until it can be compared with the other managers' clocks.
         AtomicReference<InstantSource> clock = new AtomicReference<>(environment.clock());
@@ -53,9 +49,10 @@ final class RaftReplicaLauncher {
                 epoch,
                 self,
                 new InetSocketAddress(settings.bind(), settings.replicationPort()),
-                settings.replicationAddress().resolve(),
+                InetSocketAddress.createUnresolved(
+                        settings.replicationAddress().host(),
+                        settings.replicationAddress().port()),
                 directory.raftDirectory(),
-                bootstrap,
                 addressBook::replicationAddresses,
                 credentials.sslContext(managerTrust),
                 new CertificateNodeIdResolver(cluster, credentials::trustBundle),
@@ -64,14 +61,9 @@ final class RaftReplicaLauncher {
         FabricStateReplica fabric = FabricStateReplica.open(
                 environment.logFactory().open(config), environment.clock(), environment.featureLevel());
         clock.set(fabric.clock());
-        track(fabric);
-        return fabric;
-    }
-
-    /** Follows the state of a running replica. */
-    void track(FabricStateReplica fabric) {
         update(fabric, fabric.view());
         var unused = fabric.watch(view -> update(fabric, view));
+        return fabric;
     }
 
     private void update(FabricStateReplica fabric, FabricStateView view) {

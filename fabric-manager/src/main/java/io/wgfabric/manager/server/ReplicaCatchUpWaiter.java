@@ -8,7 +8,6 @@ import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.FeatureLevels;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
@@ -18,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Waits at startup until a manager's replica has caught up with the cluster. */
 final class ReplicaCatchUpWaiter {
-    private static final String WAITING = "waiting for a majority of the managers";
     private static final long POLL_MILLIS = 20;
     private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(3);
 
@@ -46,10 +44,8 @@ final class ReplicaCatchUpWaiter {
             Consumer<String> progress)
             throws IOException {
         QuorumReadCondition read = new QuorumReadCondition(fabric);
-        // An engine with fixed members does not use the address book, so only it knows why a read fails.
-        Supplier<String> message = fabric.log().hasFixedMembers()
-                ? () -> read.lastFailure
-                : () -> addressBook.describeMissing(fabric.log().status(), false);
+        Supplier<String> message =
+                () -> addressBook.describeMissing(fabric.log().status());
         awaitCondition(fabric, read, removalDetector, renewal, message, progress);
         if (!isMember(fabric, self)) {
             throw new IOException(
@@ -76,18 +72,12 @@ final class ReplicaCatchUpWaiter {
         awaitCondition(fabric, isVoter, null, () -> {}, () -> message, progress);
     }
 
-    static void requireRunning(FabricStateReplica fabric) throws IOException {
+    private static void requireRunning(FabricStateReplica fabric) throws IOException {
         Throwable cause = fabric.haltCause();
         if (cause != null || fabric.log().status().role() == RaftMemberStatus.Role.HALTED) {
             throw new IOException(
                     "replica halted: " + (cause == null ? "the log is closed" : cause.getMessage()), cause);
         }
-    }
-
-    /** Returns the status line for a quorum read whose future failed with the given wrapper exception. */
-    static String describeFailedRead(Exception failure) {
-        return WAITING + ": "
-                + Objects.requireNonNullElse(failure.getCause(), failure).getMessage();
     }
 
     private static boolean isMember(FabricStateReplica fabric, NodeId self) {
@@ -99,7 +89,6 @@ final class ReplicaCatchUpWaiter {
     private static final class QuorumReadCondition implements BooleanSupplier {
         private final FabricStateReplica fabric;
         private CompletableFuture<FabricStateView> pendingRead;
-        private String lastFailure = WAITING;
 
         QuorumReadCondition(FabricStateReplica fabric) {
             this.fabric = fabric;
@@ -112,7 +101,6 @@ final class ReplicaCatchUpWaiter {
                 return pendingRead.getNow(null) != null
                         && fabric.view().cluster().isPresent();
             } catch (CompletionException e) {
-                lastFailure = describeFailedRead(e);
                 pendingRead = fabric.freshView().toCompletableFuture();
                 return false;
             }

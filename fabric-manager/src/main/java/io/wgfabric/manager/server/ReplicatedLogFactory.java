@@ -3,7 +3,9 @@ package io.wgfabric.manager.server;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.raft.RaftReplicatedLog;
+import io.wgfabric.jgroups.JGroupsReplicatedLog;
+import io.wgfabric.jgroups.transport.ChannelNetwork;
+import io.wgfabric.jgroups.transport.TcpNetwork;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -15,19 +17,15 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import org.jgroups.JChannel;
 
 /** Opens a manager's replicated log. */
 public interface ReplicatedLogFactory {
     /**
-     * The system property that sets the number of applied entries between snapshots (default 20,000). A tenth of that
-     * number is retained in the log. Low values increase disk I/O, but let tests trigger snapshots early.
+     * The system property that sets the size of the log entries between two snapshots, in bytes (default 8 MiB). Low
+     * values increase disk I/O, but let tests trigger snapshots early.
      */
-    String SNAPSHOT_ENTRIES_PROPERTY = "fabric.snapshot.entries";
-
-    /** The log size in bytes that triggers a snapshot, equal to the default of {@link RaftReplicatedLog}. */
-    long SNAPSHOT_BYTES = 32L << 20;
-
-    int HEARTBEATS_PER_TIMEOUT = 5;
+    String SNAPSHOT_BYTES_PROPERTY = "fabric.snapshot.bytes";
 
     /**
      * The configuration of a manager's replicated log.
@@ -46,7 +44,6 @@ public interface ReplicatedLogFactory {
             InetSocketAddress bind,
             InetSocketAddress advertised,
             Path directory,
-            boolean bootstrap,
             Supplier<List<InetSocketAddress>> managers,
             SSLContext tls,
             Function<X509Certificate[], Optional<String>> identities,
@@ -56,41 +53,52 @@ public interface ReplicatedLogFactory {
     /** Opens a log without starting it. */
     ReplicatedLog open(LogConfig config);
 
-    /** Opens a log of the built-in Raft engine. */
-    static ReplicatedLog builtIn(LogConfig config) {
-        return build(builder(config), config);
+    /** Returns whether the log listens on the manager's replication port, which must then be free. */
+    default boolean usesReplicationPort() {
+        return true;
+    }
+
+    /** Opens a log that replicates over TCP. */
+    static ReplicatedLog overTcp(LogConfig config) {
+        return builder(config).build();
+    }
+
+    /** Returns a factory for logs with another {@linkplain JGroupsReplicatedLog.Builder#electionTimeout timeout}. */
+    static ReplicatedLogFactory overTcp(Duration electionTimeout) {
+        return config -> builder(config).electionTimeout(electionTimeout).build();
     }
 
     /**
-     * Returns a factory for the built-in Raft engine. The log uses a fixed election timeout.
+     * Returns a factory for logs that replicate through an application's channel.
      *
-     * @param electionTimeout the minimum time without a heartbeat before a follower starts an election; it waits up to
-     *     twice as long. A leader sends five heartbeats in this time
+     * @throws IllegalArgumentException if the channel is unsuitable; see {@link ChannelNetwork#of}
      */
-    static ReplicatedLogFactory builtIn(Duration electionTimeout) {
-        return config -> build(
-                builder(config).timing(electionTimeout, electionTimeout.dividedBy(HEARTBEATS_PER_TIMEOUT)), config);
+    static ReplicatedLogFactory onChannel(JChannel channel) {
+        ChannelNetwork network = ChannelNetwork.of(channel);
+        return new ReplicatedLogFactory() {
+            @Override
+            public ReplicatedLog open(LogConfig config) {
+                return builder(config).network(network).build();
+            }
+
+            @Override
+            public boolean usesReplicationPort() {
+                return false;
+            }
+        };
     }
 
-    private static RaftReplicatedLog.Builder builder(LogConfig config) {
-        return RaftReplicatedLog.builder()
-                .cluster(config.cluster().text())
+    private static JGroupsReplicatedLog.Builder builder(LogConfig config) {
+        JGroupsReplicatedLog.Builder builder = JGroupsReplicatedLog.builder(
+                        config.directory(),
+                        config.cluster().text(),
+                        config.self().text())
                 .epoch(config.epoch())
-                .self(config.self().text())
-                .bind(config.bind())
-                .advertise(config.advertised())
-                .directory(config.directory())
-                .members(config.managers())
+                .network(new TcpNetwork(config.bind(), config.advertised(), config.managers()))
                 .tls(config.tls(), config.identities())
                 .allowedMembers(config.memberFilter())
                 .allowedSources(config.sourceFilter());
-    }
-
-    private static ReplicatedLog build(RaftReplicatedLog.Builder builder, LogConfig config) {
-        Integer entries = Integer.getInteger(SNAPSHOT_ENTRIES_PROPERTY);
-        if (entries != null) {
-            builder.snapshotEvery(entries, SNAPSHOT_BYTES, entries / 10);
-        }
-        return (config.bootstrap() ? builder.bootstrap() : builder).build();
+        Long snapshotBytes = Long.getLong(SNAPSHOT_BYTES_PROPERTY);
+        return snapshotBytes == null ? builder : builder.snapshotEvery(snapshotBytes);
     }
 }

@@ -12,7 +12,7 @@ import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.storage.NodeDataDirectory;
 import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.core.storage.SecretFileCipher;
-import io.wgfabric.raft.StoppedNodeRaftLog;
+import io.wgfabric.jgroups.StoppedRaftLog;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -41,7 +41,6 @@ public final class DataDirectory implements AutoCloseable {
     private static final String OPERATOR = "operator.json";
     private static final String MANAGERS = "managers.json";
     private static final String EPOCH = "epoch.json";
-    private static final String ENGINE = "engine.json";
     private static final String RAFT = "raft";
     static final String NODE = "node";
 
@@ -136,21 +135,9 @@ public final class DataDirectory implements AutoCloseable {
      */
     public record PendingRecovery(String who, String reason) {}
 
-    /**
-     * The replication engine that owns a data directory. A directory of the built-in engine has no such record.
-     *
-     * @param self this manager's entry in {@code members}
-     * @param members the API addresses of the engine's fixed members
-     */
-    public record EngineState(String name, String self, List<String> members) {}
-
     /** Returns the path of the admin credential file. Only the first manager has this file. */
     public static Path operatorFile(Path root) {
         return root.resolve(OPERATOR);
-    }
-
-    public static Path raftDirectory(Path root) {
-        return root.resolve(RAFT);
     }
 
     public static Path nodeDirectory(Path root) {
@@ -171,7 +158,6 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Creates and locks the data directory of a new manager. It may already exist, but must not hold a manager. */
     public static DataDirectory create(Path root) throws IOException {
-        requireBuiltInEngine(root);
         boolean created = !Files.exists(root);
         AtomicFiles.createDirectory(root);
         DataDirectory directory = new DataDirectory(root, created, lock(root));
@@ -206,70 +192,8 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public static DataDirectory open(Path root) throws IOException {
-        requireBuiltInEngine(root);
         requireManager(root);
         return new DataDirectory(root, false, lock(root));
-    }
-
-    /**
-     * Creates or opens the data directory of a manager that does not use the built-in engine, and locks it. Fails if it
-     * belongs to another engine, member or member list.
-     */
-    public static DataDirectory open(Path root, EngineState engine) throws IOException {
-        if (Files.exists(root.resolve(ENGINE))) {
-            EngineState stored = read(root, ENGINE, EngineState.class);
-            if (!stored.name().equals(engine.name())) {
-                throw wrongEngine(root, stored.name(), engine.name());
-            }
-            if (!stored.equals(engine)) {
-                throw new IOException(
-                        root + " belongs to member " + stored.self() + " of " + stored.members() + ", and the "
-                                + stored.name() + " engine cannot change its members; configure these addresses");
-            }
-        } else if (Files.exists(root.resolve(SETTINGS)) || Files.exists(root.resolve(RAFT))) {
-            throw wrongEngine(root, "built-in", engine.name());
-        }
-        AtomicFiles.createDirectory(root);
-        return new DataDirectory(root, false, lock(root));
-    }
-
-    private static IOException wrongEngine(Path root, String stored, String configured) {
-        return new IOException(root + " belongs to the " + stored + " replication engine, not to " + configured
-                + "; configure that engine, or choose an empty directory");
-    }
-
-    private static void requireBuiltInEngine(Path root) throws IOException {
-        if (Files.exists(root.resolve(ENGINE))) {
-            throw new IOException(root + " belongs to the "
-                    + read(root, ENGINE, EngineState.class).name()
-                    + " replication engine, and this operation requires the built-in engine; start this manager from"
-                    + " its application with EmbeddedManager.Builder.engine(…), or choose an empty directory");
-        }
-    }
-
-    public void saveEngine(EngineState engine) throws IOException {
-        write(ENGINE, engine);
-    }
-
-    /** Returns whether this directory holds a manager that has bootstrapped or joined a cluster. */
-    public boolean hasManager() {
-        return Files.exists(root.resolve(SETTINGS));
-    }
-
-    public boolean hasOperator() {
-        return Files.exists(operatorFile(root));
-    }
-
-    public boolean isRaftDirectoryEmpty() throws IOException {
-        try (Stream<Path> files = Files.list(raftDirectory())) {
-            return files.findAny().isEmpty();
-        }
-    }
-
-    /** Deletes the keys and the identity that an unfinished join left behind. Keeps the Raft log. */
-    public void eraseIdentity(ServerSettings settings) throws IOException {
-        SealingKeyFile.erase(sealingKey(settings));
-        identityStore().directory().erase();
     }
 
     private static void requireManager(Path root) throws IOException {
@@ -299,7 +223,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public boolean hasLog() {
-        return StoppedNodeRaftLog.exists(root.resolve(RAFT));
+        return StoppedRaftLog.exists(root.resolve(RAFT));
     }
 
     /** Returns the stored cluster epoch, a number that starts at 1 and increases with each disaster recovery. */

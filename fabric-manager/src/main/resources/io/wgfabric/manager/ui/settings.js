@@ -48,7 +48,8 @@ export function mount(container, context) {
           ["Name", nodeLink(status.manager.name, status.manager.id)],
           ["Cluster", copyable(status.cluster)],
           ["Version", `${status.version}, feature level ${status.level}, epoch ${status.epoch}`],
-          ["Raft", `${status.raft.role} in term ${status.raft.term}, committed ${status.raft.committed}, applied ${status.raft.applied}`],
+          ["Engine", status.engine],
+          ["Raft", `${status.raft.role} in generation ${status.raft.generation}, term ${status.raft.term}, committed ${status.raft.committed}, applied ${status.raft.applied}`],
           ["State digest", status.digest && copyable(status.digest)],
           ["Address pools", copyableList(status.pools)],
         ]));

@@ -183,6 +183,7 @@ class OperatorApiTest extends ManagerTestBase {
                     actual.self(),
                     actual.role(),
                     actual.leader(),
+                    actual.generation(),
                     actual.term(),
                     actual.commitIndex(),
                     actual.appliedIndex(),

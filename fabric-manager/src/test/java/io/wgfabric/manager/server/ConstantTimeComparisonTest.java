@@ -20,7 +20,6 @@ class ConstantTimeComparisonTest {
     private static final List<String> MODULES = List.of(
             "fabric-api",
             "fabric-core",
-            "fabric-raft",
             "fabric-jgroups",
             "fabric-agent",
             "fabric-manager",

@@ -1,7 +1,6 @@
 package io.wgfabric.manager.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.log.RaftMemberStatus;
@@ -19,7 +18,7 @@ final class ManagerAddressBookTest {
 
     private static RaftMemberStatus status(Set<String> connected) {
         TreeSet<String> voters = new TreeSet<>(Set.of(SELF.text(), OTHER.text()));
-        return new RaftMemberStatus(SELF.text(), RaftMemberStatus.Role.FOLLOWER, null, 1, 0, 0, voters, connected);
+        return new RaftMemberStatus(SELF.text(), RaftMemberStatus.Role.FOLLOWER, null, 1, 1, 0, 0, voters, connected);
     }
 
     @Test
@@ -47,11 +46,9 @@ final class ManagerAddressBookTest {
                 "waiting for a majority of the managers: trying to reach " + OTHER.text()
                         + " at 10.0.0.2:7800, m2.invalid:7800; start them, or pass their"
                         + " new addresses with 'fabric server run --manager HOST'",
-                addressBook.describeMissing(status(Set.of(SELF.text())), false));
-        String fixed = addressBook.describeMissing(status(Set.of(SELF.text())), true);
-        assertTrue(fixed.endsWith("; start them"), fixed);
+                addressBook.describeMissing(status(Set.of(SELF.text()))));
         assertEquals(
                 "waiting for a majority of the managers to respond",
-                addressBook.describeMissing(status(Set.of(SELF.text(), OTHER.text())), false));
+                addressBook.describeMissing(status(Set.of(SELF.text(), OTHER.text()))));
     }
 }

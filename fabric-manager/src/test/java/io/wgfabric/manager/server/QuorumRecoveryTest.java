@@ -219,7 +219,7 @@ class QuorumRecoveryTest extends ClusterTestBase {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            return ReplicatedLogFactory.builtIn(config);
+            return ReplicatedLogFactory.overTcp(config);
         };
 
         cluster.join("m2", TestCluster.issueToken(first, NodeRole.MGMT, 1), TestCluster.environment(recordingFactory));

@@ -100,7 +100,7 @@ class ReplicationAuthorizerTest {
     }
 
     private static ReplicatedLog fakeLog(RaftMemberStatus.Role role) {
-        RaftMemberStatus status = new RaftMemberStatus("x", role, null, 1, 0, 0, new TreeSet<>(), Set.of());
+        RaftMemberStatus status = new RaftMemberStatus("x", role, null, 1, 1, 0, 0, new TreeSet<>(), Set.of());
         return (ReplicatedLog) Proxy.newProxyInstance(
                 ReplicationAuthorizerTest.class.getClassLoader(),
                 new Class<?>[] {ReplicatedLog.class},

@@ -43,6 +43,7 @@ public final class FaultInjectingLog implements ReplicatedLog {
                 actual.self(),
                 RaftMemberStatus.Role.FOLLOWER,
                 null,
+                actual.generation(),
                 actual.term(),
                 actual.commitIndex(),
                 actual.appliedIndex(),
@@ -98,6 +99,11 @@ public final class FaultInjectingLog implements ReplicatedLog {
     public CompletionStage<Void> barrier(Duration timeout) {
         CompletionStage<Void> failed = injectedFailure();
         return failed == null ? delegate.barrier(timeout) : failed;
+    }
+
+    @Override
+    public String engine() {
+        return delegate.engine();
     }
 
     @Override

@@ -83,7 +83,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     static ManagerDependencies environment() {
-        return environment(ReplicatedLogFactory::builtIn);
+        return environment(ReplicatedLogFactory::overTcp);
     }
 
     static ManagerDependencies environment(ReplicatedLogFactory logFactory) {
@@ -135,7 +135,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public ManagerServer init(String name, InstantSource clock) throws IOException {
-        return init(name, environment(ReplicatedLogFactory::builtIn, clock));
+        return init(name, environment(ReplicatedLogFactory::overTcp, clock));
     }
 
     ManagerServer init(String name, ManagerDependencies environment) throws IOException {

@@ -2,7 +2,6 @@ package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.bench.member.BenchmarkCertificateAuthority;
-import io.wgfabric.scale.bench.member.BenchmarkEngine;
 import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
 import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
@@ -27,7 +26,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A cluster of the system being benchmarked: a replication engine, stock jgroups-raft or etcd. Members use mutual TLS. */
+/** A cluster of the system being benchmarked: the replicated log, stock jgroups-raft or etcd. Members use mutual TLS. */
 final class BenchmarkCluster implements AutoCloseable {
     static final int DEFAULT_SIZE = 3;
 
@@ -69,13 +68,6 @@ final class BenchmarkCluster implements AutoCloseable {
     /** Starts a cluster whose members run {@code mainClass}. Each serves clients with a {@link BenchmarkRpcServer}. */
     static BenchmarkCluster start(BenchmarkRun run, FabricCluster.Builder builder, Class<?> mainClass)
             throws IOException {
-        return start(run, builder, mainClass, BenchmarkEngine.BUILT_IN);
-    }
-
-    /** Starts a cluster whose members run {@code mainClass} on the given engine. */
-    static BenchmarkCluster start(
-            BenchmarkRun run, FabricCluster.Builder builder, Class<?> mainClass, BenchmarkEngine engine)
-            throws IOException {
         BenchmarkCluster members = new BenchmarkCluster(run, builder, false, (index, dataDirectory, addresses, ca) -> {
             List<InetSocketAddress> peers = addresses.stream()
                     .map(address -> BenchmarkMemberConfig.parseAddress(address + ":" + PEER_PORT))
@@ -83,12 +75,12 @@ final class BenchmarkCluster implements AutoCloseable {
             InetSocketAddress clientAddress =
                     BenchmarkMemberConfig.parseAddress(addresses.get(index) + ":" + CLIENT_PORT);
             return JavaCommandLineBuilder.forMainClass(
-                    List.of("-Xms512m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true", engine.jvmOption()),
+                    List.of("-Xms512m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true"),
                     mainClass,
                     new BenchmarkMemberConfig(peers, index, clientAddress, dataDirectory, ca.directory())
                             .toArguments());
         });
-        if (mainClass == RaftBenchmarkNodeMain.class && engine == BenchmarkEngine.BUILT_IN) {
+        if (mainClass == RaftBenchmarkNodeMain.class) {
             members.node(0)
                     .machine()
                     .sh(

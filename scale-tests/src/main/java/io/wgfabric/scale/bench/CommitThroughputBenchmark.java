@@ -2,17 +2,16 @@ package io.wgfabric.scale.bench;
 
 import static io.wgfabric.scale.bench.BenchmarkCluster.loopbackBuilder;
 
-import io.wgfabric.scale.bench.member.BenchmarkEngine;
 import io.wgfabric.scale.bench.member.JGroupsRaftMemberMain;
 import io.wgfabric.scale.bench.member.RaftBenchmarkNodeMain;
 import java.util.List;
 
 /**
- * Compares the commit throughput of both replication engines, stock jgroups-raft and etcd, with three members each. All
+ * Compares the commit throughput of the replicated log, stock jgroups-raft and etcd, with three members each. All
  * fsync before acknowledging and use mutual TLS between members. The client is a separate process that writes 128-byte values
  * to the leader over plaintext loopback, with 1 and 64 requests in flight.
  *
- * <p>The systems are not identical: the first three share a minimal TCP server and replicate a counter, whereas etcd is
+ * <p>The systems are not identical: the first two share a minimal TCP server and replicate a counter, whereas etcd is
  * called through gRPC and jetcd and keeps a multi-version store. They run side by side and are measured in interleaved
  * 2 s slices, so background load affects all alike. Ratios compare samples of the same round.
  */
@@ -26,15 +25,12 @@ public final class CommitThroughputBenchmark {
     public static void main(String[] arguments) throws Exception {
         int seconds = BenchmarkRun.intOption("seconds", 10);
         try (BenchmarkRun run = BenchmarkRun.begin("commits");
-                BenchmarkCluster builtIn = BenchmarkCluster.start(run, loopbackBuilder(), RaftBenchmarkNodeMain.class);
-                BenchmarkCluster jgroups = BenchmarkCluster.start(
-                        run, loopbackBuilder(), RaftBenchmarkNodeMain.class, BenchmarkEngine.JGROUPS);
+                BenchmarkCluster fabric = BenchmarkCluster.start(run, loopbackBuilder(), RaftBenchmarkNodeMain.class);
                 BenchmarkCluster upstream =
                         BenchmarkCluster.start(run, loopbackBuilder(), JGroupsRaftMemberMain.class);
                 BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, loopbackBuilder());
                 InterleavedBenchmarkRunner runner = new InterleavedBenchmarkRunner(run, List.of(1, 64))) {
-            runner.addSystem(BenchmarkEngine.BUILT_IN.label(), "front", builtIn.leaderAddress());
-            runner.addSystem(BenchmarkEngine.JGROUPS.label(), "front", jgroups.leaderAddress());
+            runner.addSystem("fabric", "front", fabric.leaderAddress());
             runner.addSystem(UPSTREAM, "front", upstream.leaderAddress());
             runner.addSystem(ETCD, "etcd", etcd.leaderAddress());
             runner.measure(BenchmarkRun.intOption("rounds", 5), seconds, BenchmarkRun.intOption("warmup", 10));

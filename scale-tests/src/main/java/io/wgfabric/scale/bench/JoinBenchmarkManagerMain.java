@@ -13,11 +13,9 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.wire.JoinRequest;
-import io.wgfabric.jgroups.JGroupsEngine;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
 import io.wgfabric.manager.http.RequestHandler;
-import io.wgfabric.scale.bench.member.BenchmarkEngine;
 import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
 import java.time.Duration;
@@ -34,6 +32,9 @@ import java.util.concurrent.Executors;
 public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBackend {
     /** This manager's port. The standalone managers in the same run occupy the default ports. */
     static final int PORT = 7444;
+
+    /** The secret that the members share. It protects nothing. */
+    private static final String SECRET = "only this run has ever seen this cluster";
 
     private static final Actor ACTOR = Actor.application("bench");
 
@@ -52,13 +53,9 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
                 .map(peer -> peer.getHostString() + ":" + PORT)
                 .toList();
         System.setProperty("sun.net.httpserver.nodelay", "true");
-        EmbeddedManager.Builder builder = EmbeddedManager.builder(
-                        config.dataDirectory(), members, BenchmarkEngine.SECRET)
+        EmbeddedManager.Builder builder = EmbeddedManager.builder(config.dataDirectory(), members, SECRET)
                 .self(members.get(config.index()))
                 .pools(List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd77:1::/48")));
-        if (BenchmarkEngine.current() == BenchmarkEngine.JGROUPS) {
-            builder.engine(JGroupsEngine.tcp());
-        }
         EmbeddedManager manager = builder.start();
         HttpsServer server = HttpsServer.create(manager.address(), 1_000);
         server.setHttpsConfigurator(JdkHttpServerAdapter.tls(manager.tls().context()));

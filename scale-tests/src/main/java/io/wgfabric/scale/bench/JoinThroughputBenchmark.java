@@ -3,7 +3,6 @@ package io.wgfabric.scale.bench;
 import static io.wgfabric.scale.bench.BenchmarkCluster.loopbackBuilder;
 
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.scale.bench.member.BenchmarkEngine;
 import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
 import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
@@ -18,8 +17,7 @@ import java.util.List;
  *
  * <p>Each cluster has three members with mutual TLS. The client is a separate process that calls the leader in four
  * modes: HTTPS with a persistent connection, HTTPS with a connection per join, HTTPS to embedded managers on the JDK's
- * HTTP server, and the embedded API behind a plaintext RPC server. The two embedded modes run on both replication
- * engines.
+ * HTTP server, and the embedded API behind a plaintext RPC server.
  *
  * <p>The default topology is hub-and-spoke, where a peer's netmap does not grow with the number of peers. With
  * {@code -Dbench.topology=mesh} it does.
@@ -40,9 +38,7 @@ public final class JoinThroughputBenchmark {
         try (BenchmarkRun run = BenchmarkRun.begin("joins");
                 FabricCluster managers =
                         loopbackBuilder().withJvmOptions(jvmOptions).start();
-                BenchmarkCluster jgroups = BenchmarkCluster.start(
-                        run, loopbackBuilder(), JoinBenchmarkManagerMain.class, BenchmarkEngine.JGROUPS);
-                BenchmarkCluster builtIn =
+                BenchmarkCluster embedded =
                         BenchmarkCluster.start(run, loopbackBuilder(), JoinBenchmarkManagerMain.class);
                 BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, loopbackBuilder());
                 InterleavedBenchmarkRunner runner = new InterleavedBenchmarkRunner(run, List.of(1, 64))) {
@@ -51,8 +47,7 @@ public final class JoinThroughputBenchmark {
             String token = managers.createToken(NodeRole.PEER, 0).text();
             runner.addSystem("join, HTTPS keep-alive", "https", leader, token);
             runner.addSystem("join, HTTPS new connection", "connect", leader, token);
-            addEmbedded(runner, BenchmarkEngine.BUILT_IN, builtIn);
-            addEmbedded(runner, BenchmarkEngine.JGROUPS, jgroups);
+            addEmbedded(runner, embedded);
             runner.addSystem(ETCD, "etcd", etcd.leaderAddress());
             runner.measure(BenchmarkRun.intOption("rounds", 3), seconds, BenchmarkRun.intOption("warmup", 6));
             run.printTable(runner.table("ops", List.of(ETCD)));
@@ -64,14 +59,13 @@ public final class JoinThroughputBenchmark {
         }
     }
 
-    private static void addEmbedded(InterleavedBenchmarkRunner runner, BenchmarkEngine engine, BenchmarkCluster cluster)
-            throws IOException {
+    private static void addEmbedded(InterleavedBenchmarkRunner runner, BenchmarkCluster cluster) throws IOException {
         String leader = cluster.leaderAddress();
         try (var rpcClient = new BenchmarkRpcClient(BenchmarkMemberConfig.parseAddress(leader))) {
             String status = rpcClient.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(10));
             String address = leader.replaceFirst(":\\d+$", ":" + JoinBenchmarkManagerMain.PORT);
-            runner.addSystem("join, embedded HTTPS, " + engine.label(), "https", address, status.split(" ", -1)[2]);
+            runner.addSystem("join, embedded HTTPS", "https", address, status.split(" ", -1)[2]);
         }
-        runner.addSystem("join, embedded API, " + engine.label(), "library", leader);
+        runner.addSystem("join, embedded API", "library", leader);
     }
 }

@@ -14,8 +14,11 @@ import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.cds.CdsTrainingRun;
 import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.state.InternalCommand.OfferRoutes;
-import io.wgfabric.raft.RaftReplicatedLog;
+import io.wgfabric.jgroups.JGroupsReplicatedLog;
+import io.wgfabric.jgroups.StoppedRaftLog;
+import io.wgfabric.jgroups.transport.TcpNetwork;
 import io.wgfabric.scale.agents.SimulatedNodeCredentials;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
@@ -27,16 +30,19 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLContext;
 
 /**
  * Measures a manager's resource usage. Covers heap usage per node, snapshot size and duration, command latency during a
@@ -46,6 +52,7 @@ public final class ManagerFootprintBenchmark {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd77:1::/48"));
     private static final Bytes SEALING_KEY = Bytes.of(new byte[32]);
     private static final Actor ACTOR = Actor.application("bench");
+    private static final String CLUSTER = "bench-footprint";
     private static final int FIRST_PORT = 51_820;
     private static final int MAX_IN_FLIGHT = 64;
     private static final Duration BASELINE_PERIOD = Duration.ofSeconds(3);
@@ -82,22 +89,21 @@ public final class ManagerFootprintBenchmark {
         }
     }
 
-    private static RaftReplicatedLog openLog(Path directory) throws IOException {
+    /** Opens the log of a single member, which accepts no connections and therefore needs no certificate. */
+    private static ReplicatedLog openLog(Path directory) throws IOException, NoSuchAlgorithmException {
+        if (!StoppedRaftLog.exists(directory)) {
+            StoppedRaftLog.create(directory, CLUSTER, "a", null);
+        }
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), CdsTrainingRun.freePort());
-        return RaftReplicatedLog.builder()
-                .cluster("bench-footprint")
-                .self("a")
-                .bind(address)
-                .directory(directory)
-                .members(() -> List.of(address))
-                .plaintext()
-                .bootstrap()
+        return JGroupsReplicatedLog.builder(directory, CLUSTER, "a")
+                .network(new TcpNetwork(address, address, List::of))
+                .tls(SSLContext.getDefault(), chain -> Optional.empty())
                 .build();
     }
 
     @SuppressWarnings("SystemOut") // the parent process reads standard output
-    private static void runRestartedManager(Path directory, int members) throws IOException {
-        try (RaftReplicatedLog log = openLog(directory);
+    private static void runRestartedManager(Path directory, int members) throws Exception {
+        try (ReplicatedLog log = openLog(directory);
                 EmbeddedFabric fabric = EmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
             if (fabric.fabric().view().nodes().size() < members) {
                 throw new IllegalStateException(
@@ -114,7 +120,7 @@ public final class ManagerFootprintBenchmark {
         List<Double> baselineLatencies = new ArrayList<>();
         long heapPerMember;
         long snapshotBytes;
-        try (RaftReplicatedLog log = openLog(directory);
+        try (ReplicatedLog log = openLog(directory);
                 EmbeddedFabric fabric = EmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
             JoinRequestGenerator generator = new JoinRequestGenerator(issueToken(fabric));
             configureHubTopology(fabric, generator);

@@ -13,24 +13,19 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /** The set of managers in a chaos test. Supports adding and removing managers. Thread-safe. */
 final class ChaosCluster {
-    final ChaosEngine engine;
+    private static final String POOL = "10.64.0.0/12";
+
     final FabricCluster fabric;
     final LinkFaultInjector linkFaults = new LinkFaultInjector();
     private final List<FabricNode> members = new CopyOnWriteArrayList<>();
 
-    ChaosCluster(ChaosEngine engine, FabricCluster fabric) {
-        this.engine = engine;
+    ChaosCluster(FabricCluster fabric) {
         this.fabric = fabric;
     }
 
     void bootstrap(int managers) {
-        if (engine.hasFixedMembers()) {
-            fabric.startEmbeddedApp();
-            members.addAll(fabric.managers());
-            return;
-        }
         FabricNode first = spareHosts().get(0);
-        first.launch(null, "--pool", ChaosEngine.POOL, "--pool6", "none");
+        first.launch(null, "--pool", POOL, "--pool6", "none");
         first.awaitReady();
         members.add(first);
         spareHosts().subList(0, managers - 1).forEach(this::join);

@@ -45,16 +45,15 @@ final class ChaosScenarios {
 
     private ChaosScenarios() {}
 
-    /** Runs the workload under random faults of all types that the engine supports for the given duration. */
-    static void randomFaults(ChaosEngine engine, int managers, Duration duration, long seed)
-            throws InterruptedException {
+    /** Runs the workload under random faults of all types for the given duration. */
+    static void randomFaults(int managers, Duration duration, long seed) throws InterruptedException {
         // Keep one host more than is ever in use, so that a replacement does not have to wait.
-        int machines = engine.hasFixedMembers() ? managers : 6;
-        try (var harness = new ChaosTestHarness(
-                engine, engine.runName + "-" + managers, machines, seed, duration, thinkTime(duration))) {
+        int machines = 6;
+        boolean shiftsClocks = ClockSkewInjector.library().isPresent();
+        try (var harness = new ChaosTestHarness("chaos-" + managers, machines, seed, duration, thinkTime(duration))) {
             var faults = new RandomFaultScheduler(harness.cluster, harness.recorder, duration, seed);
             List<FabricNode> hosts = harness.cluster.spareHosts();
-            if (engine.shiftsClocks()) {
+            if (shiftsClocks) {
                 hosts.forEach(host -> ClockSkewInjector.install(host.host()));
             }
             harness.start(managers, hosts, 2, faults::describeActiveFaults);
@@ -70,9 +69,7 @@ final class ChaosScenarios {
             harness.stopAndCheck();
             harness.putMetric("managers", managers);
             harness.putMetric("faults", faults.faultCounts());
-            harness.putMetric(
-                    "clocks",
-                    engine.shiftsClocks() ? "shifted" : "not shifted: requires libfaketime and the built-in engine");
+            harness.putMetric("clocks", shiftsClocks ? "shifted" : "not shifted: requires libfaketime");
             harness.report();
         }
     }

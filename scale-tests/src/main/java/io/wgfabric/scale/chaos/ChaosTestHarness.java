@@ -2,11 +2,14 @@ package io.wgfabric.scale.chaos;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ClockSkewInjector;
 import io.wgfabric.simulation.machine.DebianPackageInstaller;
+import io.wgfabric.simulation.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.netns.LinkFaultInjector;
@@ -35,6 +38,9 @@ final class ChaosTestHarness implements AutoCloseable {
     /** The number of log entries between Raft snapshots in a long test run. Large states are slow to snapshot. */
     private static final int LONG_RUN_SNAPSHOT_ENTRIES = 5_000;
 
+    /** The approximate size of a log entry of the workload. */
+    private static final int ENTRY_BYTES = 400;
+
     private final String name;
     private final long seed;
     private final long startNanos = System.nanoTime();
@@ -52,13 +58,8 @@ final class ChaosTestHarness implements AutoCloseable {
     });
     private volatile Supplier<String> activeFaults = () -> "";
 
-    /** Creates {@code machines} hosts for the built-in engine without starting any manager. */
+    /** Creates {@code machines} hosts without starting any manager. */
     ChaosTestHarness(String name, int machines, long seed, Duration plannedDuration, Duration thinkTime) {
-        this(ChaosEngine.BUILT_IN, name, machines, seed, plannedDuration, thinkTime);
-    }
-
-    ChaosTestHarness(
-            ChaosEngine engine, String name, int machines, long seed, Duration plannedDuration, Duration thinkTime) {
         this.name = name;
         this.seed = seed;
         System.out.println("==> " + name + ": seed " + seed);
@@ -66,9 +67,13 @@ final class ChaosTestHarness implements AutoCloseable {
                 Map.of("nft", "nftables", "mkfs.ext4", "e2fsprogs"), System.out::println);
         int snapshotEntries =
                 plannedDuration.compareTo(SHORT_RUN) <= 0 ? SHORT_RUN_SNAPSHOT_ENTRIES : LONG_RUN_SNAPSHOT_ENTRIES;
-        FabricCluster.Builder builder = FabricCluster.of(machines, 0).withEngine(FabricCluster.Engine.NETNS);
-        cluster = new ChaosCluster(
-                engine, engine.configure(builder, snapshotEntries).startEmpty());
+        String snapshotOption =
+                "-D" + ReplicatedLogFactory.SNAPSHOT_BYTES_PROPERTY + "=" + snapshotEntries * ENTRY_BYTES;
+        cluster = new ChaosCluster(FabricCluster.of(machines, 0)
+                .withEngine(FabricCluster.Engine.NETNS)
+                .withoutTunnels()
+                .withJvmOptions(ExternalCommandRunner.args(JavaCommandLineBuilder.FAST_STARTUP, snapshotOption))
+                .startEmpty());
         for (int i = 0; i < machines; i++) {
             LinkFaultInjector.shrinkSendBuffers(
                     cluster.fabric.createNode(NodeRole.MGMT).host());

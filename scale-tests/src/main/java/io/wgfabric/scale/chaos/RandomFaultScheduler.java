@@ -1,6 +1,7 @@
 package io.wgfabric.scale.chaos;
 
 import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.ClockSkewInjector;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFileUtils;
 import java.nio.file.Path;
@@ -155,8 +156,7 @@ final class RandomFaultScheduler {
     private boolean tryStartFault(FaultType type) {
         boolean changesAddress = type == FaultType.CHANGE_ADDRESS || type == FaultType.CHANGE_ALL_ADDRESSES;
         if ((changesAddress && !FaultInjector.RARE_FAULTS)
-                || (cluster.engine.hasFixedMembers() && (changesAddress || type.changesMembership()))
-                || (type == FaultType.CLOCK && !cluster.engine.shiftsClocks())) {
+                || (type == FaultType.CLOCK && ClockSkewInjector.library().isEmpty())) {
             return true;
         }
         if ((type.changesMembership() || type.affectsMajority) && !membershipPermit.tryAcquire()) {

@@ -30,11 +30,11 @@ final class ChaosTest {
     private static final int DEFAULT_SECONDS = 60;
     private static final int DEFAULT_ROUNDS = 8;
 
-    static Duration duration() {
+    private static Duration duration() {
         return Duration.ofSeconds(Integer.getInteger("chaos.seconds", DEFAULT_SECONDS));
     }
 
-    static long seed() {
+    private static long seed() {
         return Long.getLong("chaos.seed", new Random().nextInt(1_000_000));
     }
 
@@ -47,7 +47,7 @@ final class ChaosTest {
     @ParameterizedTest
     @MethodSource("clusterSizes")
     void losesNoDataUnderRandomFaults(int clusterSize) throws InterruptedException {
-        ChaosScenarios.randomFaults(ChaosEngine.BUILT_IN, clusterSize, duration(), seed());
+        ChaosScenarios.randomFaults(clusterSize, duration(), seed());
     }
 
     @Order(2)

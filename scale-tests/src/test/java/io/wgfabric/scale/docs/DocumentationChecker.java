@@ -89,17 +89,6 @@ final class DocumentationChecker {
                 .toList();
     }
 
-    /** Returns the number of hand-written words for each directory and page directly below docs. */
-    Map<String, Integer> wordsBySection() {
-        Map<String, Integer> words = new TreeMap<>();
-        pages.forEach((file, page) -> {
-            if (file.startsWith(docs)) {
-                words.merge(docs.relativize(file).getName(0).toString(), page.handWrittenWords(), Integer::sum);
-            }
-        });
-        return words;
-    }
-
     /** Finds code blocks in a form that no test executes, and "tested by" comments whose test does not run the block. */
     List<String> untestedCodeBlocks() {
         List<String> problems = new ArrayList<>();

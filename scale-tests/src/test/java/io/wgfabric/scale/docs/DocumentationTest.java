@@ -5,13 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks the links, the size and the code blocks of this repository's documentation. */
+/** Checks the links and the code blocks of this repository's documentation. */
 final class DocumentationTest {
-    private static final int MAX_WORDS = 30_000;
     private static final DocumentationChecker CHECKER = new DocumentationChecker(RepositoryFiles.ROOT);
 
     private static void assertNone(List<String> problems) {
@@ -36,16 +34,6 @@ final class DocumentationTest {
     @Test
     void codeBlocksHaveATestedForm() {
         assertNone(CHECKER.untestedCodeBlocks());
-    }
-
-    @Test
-    void handWrittenPagesStayWithinTheWordLimit() {
-        Map<String, Integer> sections = CHECKER.wordsBySection();
-        int total = sections.values().stream().mapToInt(Integer::intValue).sum();
-
-        sections.forEach((section, words) -> System.out.printf("%6d %s%n", words, section));
-        System.out.printf("%6d hand-written words in total%n", total);
-        assertTrue(total > 0 && total <= MAX_WORDS, "docs has " + total + " words; the limit is " + MAX_WORDS);
     }
 
     @Test

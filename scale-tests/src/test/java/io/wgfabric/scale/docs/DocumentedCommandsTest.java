@@ -121,7 +121,7 @@ final class DocumentedCommandsTest {
                 .flatMap(line -> CliExampleFromDocs.findIn("transcript", line, true).stream())
                 .map(DocumentedCommandsTest::signature)
                 .toList();
-        List<CliExampleFromDocs> mentions = pages().filter(page -> new MarkdownPage(page).handWrittenWords() > 0)
+        List<CliExampleFromDocs> mentions = pages().filter(page -> !new MarkdownPage(page).isGenerated())
                 .flatMap(page -> CliExampleFromDocs.findInProse(page).stream())
                 .toList();
 

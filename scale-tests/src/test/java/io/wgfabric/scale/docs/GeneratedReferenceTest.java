@@ -100,7 +100,7 @@ final class GeneratedReferenceTest {
         }
         ManagerDependencies dependencies = new ManagerDependencies(
                 RestServer.FRONTEND,
-                ReplicatedLogFactory::builtIn,
+                ReplicatedLogFactory::overTcp,
                 new InProcessAgentLauncher(),
                 InstantSource.system(),
                 progress -> {});

@@ -28,7 +28,6 @@ final class MarkdownPage {
             .build();
     private static final Pattern HTML_LINK = Pattern.compile("\\b(?:href|src|srcset)=\"([^\"]*)\"");
     private static final Pattern HTML_ANCHOR = Pattern.compile("\\b(?:id|name)=\"([^\"]*)\"");
-    private static final Pattern WORD = Pattern.compile("\\S+");
 
     private final String text;
     private final List<Node> nodes;
@@ -57,10 +56,8 @@ final class MarkdownPage {
                 : node.getSourceSpans().get(0).getLineIndex() + 1;
     }
 
-    int handWrittenWords() {
-        return text.startsWith("<!-- Generated ")
-                ? 0
-                : (int) WORD.matcher(text).results().count();
+    boolean isGenerated() {
+        return text.startsWith("<!-- Generated ");
     }
 
     List<Reference> references() {

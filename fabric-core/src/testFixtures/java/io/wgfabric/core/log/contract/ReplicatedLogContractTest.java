@@ -43,8 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the guarantees of {@link ReplicatedLog} on three voters. Each replication engine has a subclass. Membership
- * changes differ between engines and are tested in their modules.
+ * Tests the guarantees of {@link ReplicatedLog} on three voters. An implementation runs them in a subclass.
  */
 public abstract class ReplicatedLogContractTest {
     /** The timeout of a request that is expected to fail. */
@@ -138,12 +137,13 @@ public abstract class ReplicatedLogContractTest {
     @Test
     protected void survivorsContinueAfterLeaderStops() throws Exception {
         leader.append("before");
-        long term = leader.log().status().term();
+        RaftMemberStatus before = leader.log().status();
 
         cluster.stop(leader.id());
 
         Member successor = cluster.awaitLeader();
-        assertTrue(successor.log().status().term() > term);
+        RaftMemberStatus after = successor.log().status();
+        assertTrue(after.generation() > before.generation() || after.term() > before.term());
         assertEquals(2, cluster.membersExcept(successor).get(0).append("after"));
         cluster.start(leader.id());
         assertEveryMemberReads(List.of("before", "after"));

@@ -43,13 +43,13 @@ public abstract class ReplicatedLogTestCluster implements AutoCloseable {
     private final Map<String, Member> running = new ConcurrentSkipListMap<>();
 
     /**
-     * Returns an unstarted log for one of {@link #MEMBER_IDS}. Every log of the same member uses the same data
+     * Returns an unstarted log for a member. Every log of the same member uses the same data
      * directory. {@link ReplicatedLog#snapshot} must discard all entries that the snapshot covers.
      */
     protected abstract ReplicatedLog newLog(String id) throws Exception;
 
-    /** Makes all members voters after their first start. An engine with a fixed member list has nothing to do. */
-    protected void configureVoters() throws Exception {}
+    /** Makes all members voters after their first start. */
+    protected abstract void configureVoters() throws Exception;
 
     /** Cuts a running member off in both directions. No message passes once this method has returned. */
     public abstract void isolate(String id) throws Exception;

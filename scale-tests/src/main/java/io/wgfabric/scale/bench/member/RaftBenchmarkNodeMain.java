@@ -4,21 +4,19 @@ import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.JGroupsReplicatedLog;
-import io.wgfabric.raft.RaftReplicatedLog;
+import io.wgfabric.jgroups.StoppedRaftLog;
+import io.wgfabric.jgroups.transport.TcpNetwork;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
-/** Runs one member of a {@link BenchmarkEngine} for benchmarks, with mutual TLS and a counter as state machine. */
+/** Runs one member of the replicated log for benchmarks, with mutual TLS and a counter as state machine. */
 public final class RaftBenchmarkNodeMain {
+    private static final String CLUSTER = "bench";
     private static final Duration APPEND_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration ADD_VOTER_TIMEOUT = Duration.ofSeconds(50);
 
@@ -57,33 +55,24 @@ public final class RaftBenchmarkNodeMain {
     /** Runs the member with the arguments from {@link BenchmarkMemberConfig#toArguments}. */
     public static void main(String[] arguments) throws Exception {
         BenchmarkMemberConfig config = BenchmarkMemberConfig.parse(arguments);
-        try (ReplicatedLog log =
-                BenchmarkEngine.current() == BenchmarkEngine.JGROUPS ? jgroupsLog(config) : builtInLog(config)) {
+        try (ReplicatedLog log = openLog(config)) {
             log.start(new CounterReplica());
             BenchmarkRpcServer.serve(config.clientAddress(), new FabricLogBackend(log));
             Thread.currentThread().join();
         }
     }
 
-    /** Returns a log of the built-in engine. Member 0 bootstraps the cluster, and the others start as learners. */
-    private static ReplicatedLog builtInLog(BenchmarkMemberConfig config) throws IOException {
-        RaftReplicatedLog.Builder builder = RaftReplicatedLog.builder()
-                .cluster("bench")
-                .self(config.id())
-                .bind(config.bindAddress())
-                .directory(config.dataDirectory())
-                .members(config::peers)
-                .tls(BenchmarkCertificateAuthority.sslContext(config.keyDirectory(), config.id()));
-        return (config.index() == 0 ? builder.bootstrap() : builder).build();
-    }
-
-    private static ReplicatedLog jgroupsLog(BenchmarkMemberConfig config) {
-        Map<String, InetSocketAddress> addresses = IntStream.range(
-                        0, config.peers().size())
-                .boxed()
-                .collect(Collectors.toMap(index -> BenchmarkMemberConfig.id(index), config.peers()::get));
-        return JGroupsReplicatedLog.builder(config.dataDirectory(), config.id(), List.copyOf(addresses.keySet()))
-                .onTcp(config.bindAddress(), addresses, BenchmarkEngine.SECRET)
+    /** Member 0 creates the cluster, and the others start as learners. */
+    private static ReplicatedLog openLog(BenchmarkMemberConfig config) throws IOException {
+        if (config.index() == 0 && !StoppedRaftLog.exists(config.dataDirectory())) {
+            StoppedRaftLog.create(config.dataDirectory(), CLUSTER, config.id(), null);
+        }
+        return JGroupsReplicatedLog.builder(config.dataDirectory(), CLUSTER, config.id())
+                .network(new TcpNetwork(config.bindAddress(), config.bindAddress(), config::peers))
+                .tls(
+                        BenchmarkCertificateAuthority.sslContext(config.keyDirectory(), config.id()),
+                        chain -> Optional.of(
+                                chain[0].getSubjectX500Principal().getName().substring("CN=".length())))
                 .build();
     }
 

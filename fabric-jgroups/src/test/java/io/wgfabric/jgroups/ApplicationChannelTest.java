@@ -1,0 +1,160 @@
+package io.wgfabric.jgroups;
+
+import static io.wgfabric.core.log.contract.ReplicatedLogTestCluster.MEMBER_IDS;
+import static io.wgfabric.core.log.contract.ReplicatedLogTestCluster.TIMEOUT;
+import static io.wgfabric.core.log.contract.ReplicatedLogTestCluster.awaitUntil;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.core.log.ReplicatedLog;
+import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.contract.ReplicatedLogTestCluster.Member;
+import io.wgfabric.jgroups.transport.ChannelNetwork;
+import java.io.ByteArrayOutputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import javax.net.ssl.SSLContext;
+import org.jgroups.JChannel;
+import org.jgroups.Message;
+import org.jgroups.Receiver;
+import org.jgroups.protocols.DROP;
+import org.jgroups.protocols.UNICAST3;
+import org.jgroups.stack.Protocol;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests members that replicate through an application's channel. */
+final class ApplicationChannelTest extends ClusterTestBase {
+    private final String channelName = UUID.randomUUID().toString();
+    private final Map<String, JChannel> channels = new ConcurrentSkipListMap<>();
+
+    /** The messages that the application has received, as {@code member:text}. */
+    private final List<String> received = new CopyOnWriteArrayList<>();
+
+    private final ByteArrayOutputStream wire = new ByteArrayOutputStream();
+
+    @BeforeEach
+    void useChannels() {
+        cluster.setNetworks(id -> ChannelNetwork.of(channel(id)));
+    }
+
+    @AfterEach
+    void closeChannels() {
+        cluster.close();
+        channels.values().forEach(JChannel::close);
+    }
+
+    private JChannel channel(String id) {
+        return Objects.requireNonNull(channels.get(id));
+    }
+
+    private JChannel newChannel(String id) throws Exception {
+        List<Protocol> protocols = StockCluster.loopbackStack();
+        protocols.add(new DROP().addUpFilter(message -> {
+            if (message.hasArray() && message.getLength() > 0) {
+                wire.write(message.getArray(), message.getOffset(), message.getLength());
+            }
+            return false;
+        }));
+        var channel = new JChannel(protocols).name(id).setReceiver(new Receiver() {
+            @Override
+            public void receive(Message message) {
+                received.add(id + ":" + (message.hasArray() ? "bytes" : message.getObject()));
+            }
+        });
+        channels.put(id, channel);
+        return channel;
+    }
+
+    private Member formOnChannels() throws Exception {
+        for (String id : MEMBER_IDS) {
+            JChannel channel = newChannel(id);
+            ChannelNetwork.of(channel);
+            channel.connect(channelName);
+        }
+        return cluster.formAndAppend();
+    }
+
+    @Test
+    void otherMembersOfTheChannelReceiveOnlyTheApplicationsMessages() throws Exception {
+        JChannel coordinator = newChannel("x").connect(channelName);
+        newChannel("y").connect(channelName);
+
+        formOnChannels().append("second");
+        coordinator.send(null, "hello");
+
+        assertEveryMemberReads(List.of("first", "second"));
+        awaitUntil(() -> received.size() >= 5);
+        assertEquals(
+                List.of("a:hello", "b:hello", "c:hello", "x:hello", "y:hello"),
+                received.stream().sorted().toList());
+    }
+
+    @Test
+    void largestCommandIsEncryptedOnTheChannel() throws Exception {
+        String command = "confidential....".repeat(ReplicatedLog.MAX_COMMAND_BYTES / 16);
+
+        assertEquals(2, cluster.membersExcept(formOnChannels()).get(0).append(command));
+
+        assertTrue(wire.size() > command.length(), "the command must have passed the recorder");
+        assertFalse(wire.toString(ISO_8859_1).contains("confidential"));
+    }
+
+    @Test
+    void membersRestartOnTheSameChannelAndSurviveItsReconnection() throws Exception {
+        Member leader = formOnChannels();
+
+        cluster.restart(leader.id());
+        assertEquals(2, cluster.awaitLeader().append("second"));
+        channel("b").disconnect();
+        assertEquals(3, cluster.member("c").append("third"));
+        channel("b").connect(channelName);
+
+        awaitUntil(() -> cluster.member("b").replica().size() == 3);
+    }
+
+    @Test
+    void memberOfTheChannelWithoutClusterCertificateGetsNothing() throws Exception {
+        Member leader = formOnChannels();
+        SSLContext foreign = new TestCertificateAuthority("other CA").contextFor("d");
+        cluster.configure(
+                (id, builder) -> builder.tls(foreign, chain -> Optional.of(TestCertificateAuthority.memberOf(chain))));
+        JChannel channel = newChannel("d");
+        Member intruder = cluster.start("d");
+        channel.connect(channelName);
+
+        failure(intruder.appendAsync("intruder", TIMEOUT));
+
+        assertEquals(List.of(), intruder.replica().commands());
+        assertEquals(Set.copyOf(MEMBER_IDS), leader.log().status().connected());
+    }
+
+    @Test
+    void unsuitableChannelIsRejectedWithTheRemedy() throws Exception {
+        JChannel connected = newChannel("x").connect(channelName);
+        assertContains(
+                assertThrows(IllegalArgumentException.class, () -> ChannelNetwork.of(connected)),
+                "pass it to the manager first");
+
+        JChannel unreliable = newChannel("y");
+        unreliable.getProtocolStack().removeProtocol(UNICAST3.class);
+        assertContains(
+                assertThrows(IllegalArgumentException.class, () -> ChannelNetwork.of(unreliable)), "add UNICAST3");
+
+        JChannel shared = newChannel("a");
+        channels.put("b", shared);
+        cluster.start("a");
+        assertContains(
+                assertThrows(ReplicatedLogException.class, () -> cluster.start("b")), "another manager is running");
+    }
+}

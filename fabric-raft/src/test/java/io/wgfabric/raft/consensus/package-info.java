@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.raft.consensus;
-
-import org.jspecify.annotations.NullMarked;

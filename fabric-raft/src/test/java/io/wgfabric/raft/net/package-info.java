@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.raft.net;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.raft.node;
-
-import org.jspecify.annotations.NullMarked;

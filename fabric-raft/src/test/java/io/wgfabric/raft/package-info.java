@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.raft;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.raft.wal;
-
-import org.jspecify.annotations.NullMarked;
