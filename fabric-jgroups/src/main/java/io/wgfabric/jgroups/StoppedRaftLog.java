@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.SortedSet;
 import org.jgroups.protocols.raft.LogEntries;
@@ -52,7 +53,7 @@ public final class StoppedRaftLog implements Closeable {
     }
 
     /**
-     * Opens the log of a member.
+     * Opens the log of a member, without changing an existing one.
      *
      * @throws IOException if the log is in use, is corrupt or belongs to another member
      */
@@ -79,7 +80,9 @@ public final class StoppedRaftLog implements Closeable {
                 throw new IOException(directory + " already contains a Raft log; choose an empty directory");
             }
             if (state != null) {
-                log.storage.install(new Snapshot(1, Generation.NONE.firstTerm(), Generation.NONE, state));
+                log.storage
+                        .prepareForWriting()
+                        .install(new Snapshot(1, Generation.NONE.firstTerm(), Generation.NONE, state));
                 log.lastEffective = 1;
             }
             log.forceSingleVoter();
@@ -121,6 +124,7 @@ public final class StoppedRaftLog implements Closeable {
         long term = Math.max(storage.currentTerm(), Math.max(generation.firstTerm(), storage.termAt(lastEffective)));
         generation = new Generation(generation.number() + 1, List.of(storage.member()));
         try {
+            storage.prepareForWriting().setHistory(new SecureRandom().nextLong() | 1); // odd, so never NO_HISTORY
             var stop = new LogEntry(term, Proposal.stop(term, generation).encode());
             lastEffective = storage.append(lastEffective + 1, LogEntries.create(stop));
             storage.commitIndex(lastEffective).currentTerm(generation.firstTerm());

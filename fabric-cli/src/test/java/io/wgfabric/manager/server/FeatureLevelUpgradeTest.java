@@ -135,6 +135,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
     private static void appendUnknownCommand(Path raft, IdentityStore.Identity owner) throws IOException {
         DurableLog log = DurableLog.open(
                 raft, owner.cluster().text(), owner.node().text(), () -> RaftLogMetricsListener.NONE, failure -> {});
+        log.prepareForWriting();
         try {
             Command command = new InternalCommand.RaiseLevel(3);
             byte[] known = StateCodec.encode(

@@ -55,6 +55,7 @@ class ManagerServerTest extends ClusterTestBase {
                 view(second).nodes().stream().map(node -> node.addresses()).toList();
         assertEquals(6, addresses.stream().flatMap(List::stream).distinct().count());
         JsonNode status = cluster.operatorClient("m3").call("GET", "/v1/status", null, JsonNode.class);
+        assertTrue(status.path("engine").asString().matches("jgroups-raft \\d.+"), status.toString());
         assertEquals("m3", status.path("manager").path("name").asString());
         assertEquals("m1", status.path("leader").path("name").asString());
     }

@@ -1,6 +1,7 @@
 package io.wgfabric.jgroups.raft;
 
 import io.wgfabric.jgroups.storage.SnapshotFile;
+import io.wgfabric.jgroups.transport.MessageDecoder;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
@@ -21,6 +22,12 @@ import org.jspecify.annotations.Nullable;
 sealed interface ControlMessage {
     void writeTo(DataOutput out) throws IOException;
 
+    /** A message about the sender's state. It is valid only for members of the same history. */
+    sealed interface FromHistory extends ControlMessage {
+        /** Returns the sender's {@link io.wgfabric.jgroups.storage.DurableLog#history}. */
+        long history();
+    }
+
     /** The payload of {@link io.wgfabric.core.log.ReplicatedLog#broadcast}. */
     record Datagram(byte[] payload) implements ControlMessage {
         @Override
@@ -31,16 +38,22 @@ sealed interface ControlMessage {
     }
 
     /** Tells a member the sender's generation, so that the one that is behind can catch up. */
-    record GenerationNotice(long generation) implements ControlMessage {
+    record GenerationNotice(long history, long generation) implements FromHistory {
         @Override
         public void writeTo(DataOutput out) throws IOException {
-            write(out, 1, generation);
+            write(out, 1, history, generation);
         }
     }
 
     /** Requests what follows the sender's commit index, or the rest of a snapshot of which it has a part. */
     record FetchRequest(long id, long generation, long commitIndex, int snapshotChecksum, int snapshotOffset)
             implements ControlMessage {
+        public FetchRequest {
+            if (commitIndex < 0) {
+                throw new IllegalArgumentException("negative commit index");
+            }
+        }
+
         @Override
         public void writeTo(DataOutput out) throws IOException {
             write(out, 2, id, generation, commitIndex, snapshotChecksum, snapshotOffset);
@@ -48,19 +61,19 @@ sealed interface ControlMessage {
     }
 
     /** Answers a {@link FetchRequest} with committed entries of one generation. None means that the fetch is over. */
-    record FetchedEntries(long id, long previousIndex, LogEntries entries) implements ControlMessage {
+    record FetchedEntries(long history, long id, long previousIndex, LogEntries entries) implements FromHistory {
         @Override
         public void writeTo(DataOutput out) throws IOException {
-            write(out, 3, id, previousIndex);
+            write(out, 3, history, id, previousIndex);
             entries.writeTo(out);
         }
     }
 
     /** Answers a {@link FetchRequest} for entries that have been compacted. */
-    record FetchedChunk(long id, SnapshotFile.Chunk chunk) implements ControlMessage {
+    record FetchedChunk(long history, long id, SnapshotFile.Chunk chunk) implements FromHistory {
         @Override
         public void writeTo(DataOutput out) throws IOException {
-            write(out, 4, id, chunk.checksum(), chunk.fileBytes(), chunk.offset());
+            write(out, 4, history, id, chunk.checksum(), chunk.fileBytes(), chunk.offset());
             out.write(chunk.bytes());
         }
     }
@@ -124,15 +137,16 @@ sealed interface ControlMessage {
         return destination == null ? message.setFlag(Message.TransientFlag.DONT_LOOPBACK) : message;
     }
 
-    static ControlMessage of(Message message) throws IOException, ClassNotFoundException {
+    static ControlMessage of(Message message) throws IOException {
         var in = new ByteArrayDataInputStream(message.getArray(), message.getOffset(), message.getLength());
         return switch (in.readByte()) {
             case 0 -> new Datagram(in.readAllBytes());
-            case 1 -> new GenerationNotice(in.readLong());
+            case 1 -> new GenerationNotice(in.readLong(), in.readLong());
             case 2 -> new FetchRequest(in.readLong(), in.readLong(), in.readLong(), readInt(in), readInt(in));
-            case 3 -> new FetchedEntries(in.readLong(), in.readLong(), readEntries(in));
+            case 3 -> new FetchedEntries(in.readLong(), in.readLong(), in.readLong(), MessageDecoder.readEntries(in));
             case 4 ->
                 new FetchedChunk(
+                        in.readLong(),
                         in.readLong(),
                         new SnapshotFile.Chunk(readInt(in), readInt(in), readInt(in), in.readAllBytes()));
             case 5 -> new ReadIndexRequest(in.readLong());
@@ -146,11 +160,5 @@ sealed interface ControlMessage {
 
     private static int readInt(DataInput in) throws IOException {
         return Math.toIntExact(in.readLong());
-    }
-
-    private static LogEntries readEntries(DataInput in) throws IOException, ClassNotFoundException {
-        var entries = new LogEntries();
-        entries.readFrom(in);
-        return entries;
     }
 }

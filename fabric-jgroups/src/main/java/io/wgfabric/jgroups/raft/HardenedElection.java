@@ -76,7 +76,7 @@ final class HardenedElection extends ELECTION2 {
         view = new View(self.address(), next.number(), voters);
         queriedAt = NEVER;
         preVoting = false;
-        deadline = timing.after(raft.leader() == null ? jitter() : timing.electionTimeout());
+        deadline = timing.scheduleIn(raft.leader() == null ? jitter() : timing.electionTimeout());
     }
 
     @Override
@@ -103,14 +103,15 @@ final class HardenedElection extends ELECTION2 {
         lastContact = timing.now();
         rounds = 0;
         preVoting = false;
-        deadline = timing.after(timing.electionTimeout() + (expectsIdleLeader ? timing.idleHeartbeatInterval() : 0));
+        deadline =
+                timing.scheduleIn(timing.electionTimeout() + (expectsIdleLeader ? timing.idleHeartbeatInterval() : 0));
     }
 
     /** Gives up on a disconnected leader at once. Its connection closes when its process ends. */
     void onDisconnected(Address member) {
         if (member.equals(raft.leader())) {
             contactTerm = NEVER;
-            deadline = timing.after(0);
+            deadline = timing.scheduleIn(0);
         }
     }
 
@@ -118,13 +119,13 @@ final class HardenedElection extends ELECTION2 {
     void tick() {
         if (raft.isLeader()) {
             checkQuorum();
-        } else if (!timing.isDue(deadline)) {
+        } else if (!timing.pollDeadline(deadline)) {
             queriedAt = NEVER;
         } else if (raft.leader() != null) {
             raft.setLeaderAndTerm(null);
-            deadline = timing.after(jitter());
+            deadline = timing.scheduleIn(jitter());
         } else {
-            deadline = timing.after(timing.electionTimeout() / 2 + jitter());
+            deadline = timing.scheduleIn(timing.electionTimeout() / 2 + jitter());
             onLeaderless.run();
             requestPreVotes();
         }
@@ -205,7 +206,7 @@ final class HardenedElection extends ELECTION2 {
     /** Waits longer after each failed round, because a slow network or disk can make a round outlast the timeout. */
     private void awaitRound() {
         preVoting = false;
-        deadline = timing.after((timing.electionTimeout() << Math.min(rounds, MAX_BACKOFF_DOUBLINGS)) + jitter());
+        deadline = timing.scheduleIn((timing.electionTimeout() << Math.min(rounds, MAX_BACKOFF_DOUBLINGS)) + jitter());
     }
 
     private void appointIfMajority() {
@@ -244,10 +245,10 @@ final class HardenedElection extends ELECTION2 {
     private void checkQuorum() {
         // A leader that is deposed by a higher term gives its successor time to appear.
         deadline = timing.now() + timing.electionTimeout();
-        if (queriedAt != NEVER && timing.isDue(queriedAt + timing.electionTimeout())) {
+        if (queriedAt != NEVER && timing.pollDeadline(queriedAt + timing.electionTimeout())) {
             raft.setLeaderAndTerm(null);
             queriedAt = NEVER;
-            timing.after(timing.electionTimeout());
+            timing.scheduleIn(timing.electionTimeout());
         }
     }
 }

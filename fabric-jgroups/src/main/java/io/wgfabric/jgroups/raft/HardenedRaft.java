@@ -207,7 +207,7 @@ final class HardenedRaft extends RAFT {
         impl.init();
         if (role == Role.Leader) {
             lastLedTerm = currentTerm();
-            timing.after(0);
+            timing.scheduleIn(0);
         }
         return this;
     }
@@ -217,7 +217,10 @@ final class HardenedRaft extends RAFT {
         return processing_queue.offer(new Append(proposal.encode()));
     }
 
-    /** Like {@link #append(Proposal)}, for REDIRECT. Thread-safe. */
+    /**
+     * Like {@link #append(Proposal)}, for REDIRECT. The future never completes, so REDIRECT sends no response. The
+     * proposer learns the outcome from its own log, and repeats a proposal that a full queue has dropped. Thread-safe.
+     */
     @Override
     public CompletableFuture<byte[]> setAsync(
             byte[] buffer, int offset, int length, boolean internal, @Nullable Options options) {
@@ -225,7 +228,7 @@ final class HardenedRaft extends RAFT {
             throw new UnsupportedOperationException("only whole proposals can be appended");
         }
         offer(new Append(buffer));
-        return new CompletableFuture<>(); // proposers learn the outcome from their own logs
+        return new CompletableFuture<>();
     }
 
     @Override
@@ -280,16 +283,19 @@ final class HardenedRaft extends RAFT {
         return progress == null ? 0 : progress.matchIndex();
     }
 
+    /** Makes a follower respond, also while the leader is idle. */
+    void query(MemberId member) {
+        if (impl instanceof ResendingLeader leader) {
+            leader.sendHeartbeat(member.address());
+        }
+    }
+
     /** Sets the members that are connected. Those that are not voters receive the log as learners. */
     void setConnected(List<MemberId> members) {
         List<MemberId> previous = connected;
         connected = members;
         updateView();
-        if (impl instanceof ResendingLeader leader) {
-            members.stream()
-                    .filter(member -> !previous.contains(member))
-                    .forEach(member -> leader.sendHeartbeat(member.address()));
-        }
+        members.stream().filter(member -> !previous.contains(member)).forEach(this::query);
     }
 
     private void updateView() {
@@ -345,6 +351,9 @@ final class HardenedRaft extends RAFT {
             leader.sendHeartbeat(null); // tells the followers that the stop entry is committed
         }
         setLeaderAndTerm(null);
+        // Storing the term also syncs the commit index. That must come first: the entries after the stop entry may be
+        // what committed it, so without either of them this member could help to elect a leader that lacks it.
+        storage.currentTerm(generation.firstTerm());
         if (last_appended > commit_index && storage.termAt(commit_index + 1) < generation.firstTerm()) {
             deleteAllLogEntriesStartingFrom(commit_index + 1);
         }

@@ -6,6 +6,7 @@ import io.wgfabric.jgroups.raft.ControlMessage.Datagram;
 import io.wgfabric.jgroups.raft.ControlMessage.FetchRequest;
 import io.wgfabric.jgroups.raft.ControlMessage.FetchedChunk;
 import io.wgfabric.jgroups.raft.ControlMessage.FetchedEntries;
+import io.wgfabric.jgroups.raft.ControlMessage.FromHistory;
 import io.wgfabric.jgroups.raft.ControlMessage.GenerationNotice;
 import io.wgfabric.jgroups.raft.ControlMessage.ReadIndexRequest;
 import io.wgfabric.jgroups.raft.ControlMessage.ReadIndexResponse;
@@ -81,13 +82,13 @@ final class MessageDispatcher extends Protocol {
         }
         try {
             dispatch(sender, message);
-        } catch (IOException | ClassNotFoundException | RuntimeException e) {
+        } catch (IOException | RuntimeException e) {
             transport.reject(sender, "it sent a malformed message");
         }
         return null;
     }
 
-    private void dispatch(MemberId sender, Message message) throws IOException, ClassNotFoundException {
+    private void dispatch(MemberId sender, Message message) throws IOException {
         RaftHeader raftHeader = message.getHeader(HardenedRaft.PROTOCOL_ID);
         RaftHeader header = raftHeader != null ? raftHeader : message.getHeader(HardenedElection.PROTOCOL_ID);
         if (header != null) {
@@ -107,7 +108,7 @@ final class MessageDispatcher extends Protocol {
             if (control instanceof Datagram datagram) {
                 handlers.datagrams().accept(sender.name(), datagram.payload());
             } else {
-                enqueue(message, () -> handle(sender.address(), control));
+                enqueue(message, () -> handleControl(sender, control));
             }
         }
     }
@@ -137,8 +138,12 @@ final class MessageDispatcher extends Protocol {
         if (!handlers.fetcher().compareGeneration(sender, Generation.numberOf(header.currTerm()))) {
             return;
         }
-        // A learner only acknowledges entries, and jgroups-raft does not count that toward a majority.
-        if (machine.generation().voter(sender).isEmpty() && !(header instanceof AppendEntriesResponse)) {
+        // A learner only acknowledges entries, and jgroups-raft does not count that toward a majority. It takes no part
+        // in elections, so it knows only terms that a majority has reached, and the voters need not learn one from it.
+        boolean isAcknowledgment = header instanceof AppendEntriesResponse
+                && header.currTerm() == handlers.raft().currentTerm();
+        boolean isElection = message.getHeader(HardenedRaft.PROTOCOL_ID) == null;
+        if ((!isVoter(sender) && !isAcknowledgment) || (isElection && !isVoter(self.address()))) {
             return;
         }
         if (header instanceof InstallSnapshotRequest) {
@@ -148,8 +153,16 @@ final class MessageDispatcher extends Protocol {
         }
     }
 
-    private void handle(Address sender, ControlMessage message) {
-        if (message instanceof GenerationNotice notice) {
+    private boolean isVoter(Address member) {
+        return machine.generation().voter(member).isPresent();
+    }
+
+    private void handleControl(MemberId member, ControlMessage message) {
+        Address sender = member.address();
+        if (message instanceof FromHistory state && !handlers.fetcher().isCompatible(state.history())) {
+            handlers.fetcher().abandon(sender);
+            transport.reject(member, "its data comes from another recovery or restore; erase it and join it again");
+        } else if (message instanceof GenerationNotice notice) {
             handlers.fetcher().compareGeneration(sender, notice.generation());
         } else if (message instanceof FetchRequest request) {
             handlers.fetcher().onRequest(sender, request);

@@ -94,9 +94,9 @@ final class ProposalTracker {
         }
         if (sent.element().sequence != oldestSequence) {
             oldestSequence = sent.element().sequence;
-            probeDeadline = timing.after(timing.electionTimeout());
-        } else if (timing.isDue(probeDeadline)) {
-            probeDeadline = timing.after(timing.electionTimeout());
+            probeDeadline = timing.scheduleIn(timing.electionTimeout());
+        } else if (timing.pollDeadline(probeDeadline)) {
+            probeDeadline = timing.scheduleIn(timing.electionTimeout());
             sent.removeIf(command -> command.request.isDone());
             if (leaderTerm == appliedTerm) {
                 sender.accept(new Proposal(Proposal.Kind.NOOP, appliedTerm, origin, ++lastSequence, new byte[0]));

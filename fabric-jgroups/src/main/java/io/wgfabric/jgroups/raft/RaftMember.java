@@ -101,7 +101,7 @@ public final class RaftMember {
         raft = new HardenedRaft(storage, machine, timing, new RaftListener());
         snapshots = new SnapshotScheduler(
                 storage, machine, timing, config.snapshotBytes(), snapshotWriter, this::wakeUp, listeners::metrics);
-        fetcher = new StateFetcher(raft, storage, machine, timing, snapshots::postpone);
+        fetcher = new StateFetcher(raft, storage, machine, timing, snapshots);
         election = new HardenedElection(self, timing, () -> fetcher.announceGeneration(null));
         reads = new ReadIndexHandler(raft, machine, timing);
         voterChanges = new VoterChangeHandler(self, raft, machine, timing, () -> connected, config.allowedMembers());
@@ -109,6 +109,7 @@ public final class RaftMember {
                 new MessageDispatcher.Handlers(raft, redirect, fetcher, reads, voterChanges, listeners::onBroadcast);
         var dispatcher = new MessageDispatcher(self, transport, machine, config.allowedMembers(), handlers);
         try {
+            storage.prepareForWriting();
             channel = new JChannel(transport, dispatcher, election, raft, redirect) {
                 @Override
                 protected Address generateAddress(String name) {
@@ -293,6 +294,7 @@ public final class RaftMember {
         @Override
         public void onFollowerResponse(Address follower) {
             election.onFollowerResponse(follower);
+            voterChanges.onFollowerResponse(follower);
         }
 
         @Override
@@ -324,7 +326,7 @@ public final class RaftMember {
         connectedNames = Collections.unmodifiableSet(names);
         for (MemberId member : previous) {
             if (!connected.contains(member)) {
-                fetcher.onDisconnected(member.address());
+                fetcher.abandon(member.address());
                 election.onDisconnected(member.address());
             }
         }
@@ -345,7 +347,7 @@ public final class RaftMember {
         if (changed) {
             voterNames = current.established().voterNames();
         }
-        requests.update(leader != null, leader == null && timing.isDue(leaderSeenAt + timing.noLeaderTimeout()));
+        requests.update(leader != null, leader == null && timing.pollDeadline(leaderSeenAt + timing.noLeaderTimeout()));
         if (changed) {
             Standing previous = standing;
             standing = current;

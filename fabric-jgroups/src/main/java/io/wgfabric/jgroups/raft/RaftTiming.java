@@ -49,13 +49,14 @@ final class RaftTiming {
         return now;
     }
 
-    /** Returns the deadline that is this far in the future. */
-    long after(long interval) {
+    /** Makes the thread wake up this far in the future, and returns that deadline. */
+    long scheduleIn(long interval) {
         nextDeadline = Math.min(nextDeadline, now + interval);
         return now + interval;
     }
 
-    boolean isDue(long deadline) {
+    /** Returns whether a deadline has passed. If it has not, the thread wakes up when it does. */
+    boolean pollDeadline(long deadline) {
         if (deadline > now) {
             nextDeadline = Math.min(nextDeadline, deadline);
         }

@@ -112,9 +112,9 @@ final class ReadIndexHandler {
             waiting.clear();
             requestId++;
         }
-        if (isNew || requestTerm != raft.currentTerm() || timing.isDue(retryDeadline)) {
+        if (isNew || requestTerm != raft.currentTerm() || timing.pollDeadline(retryDeadline)) {
             requestTerm = raft.currentTerm();
-            retryDeadline = timing.after(timing.electionTimeout() / 2);
+            retryDeadline = timing.scheduleIn(timing.electionTimeout() / 2);
             raft.down(new ReadIndexRequest(requestId).toMessage(leader));
         }
     }

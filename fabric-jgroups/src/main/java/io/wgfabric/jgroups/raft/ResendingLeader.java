@@ -41,15 +41,18 @@ final class ResendingLeader extends Leader {
         this.timing = timing;
     }
 
-    /** Keeps a follower's progress from going back, because responses can arrive late or twice. */
+    /**
+     * Tracks how far a follower's log matches. An acknowledgment can arrive late, so it only raises that index. A
+     * rejection sets it, because a follower that has restarted may have less than it once reported.
+     */
     @Override
     public void handleAppendEntriesResponse(Address sender, long term, AppendResult result) {
         CommitTable.Entry progress = raft.commitTable().get(sender);
         if (progress != null) {
-            long matchIndex = progress.matchIndex();
+            long matchIndex = result.success() ? Math.max(progress.matchIndex(), result.index()) : result.index();
+            // The superclass asserts that neither index of a follower ever decreases, so it gets no earlier values.
             progress.matchIndex(0);
             super.handleAppendEntriesResponse(sender, term, result.commitIndex(0));
-            matchIndex = Math.max(matchIndex, result.index());
             progress.matchIndex(matchIndex).nextIndex(matchIndex + 1);
         }
     }
@@ -64,12 +67,12 @@ final class ResendingLeader extends Leader {
     /** Sends a heartbeat if one is due or the commit index has advanced. Returns whether it did. */
     boolean sendHeartbeatIfDue() {
         long interval = timing.isLeaderIdle(lastEntries) ? timing.idleHeartbeatInterval() : timing.heartbeatInterval();
-        boolean due = raft.commitIndex() > announcedCommit || timing.isDue(lastHeartbeat + interval);
+        boolean due = raft.commitIndex() > announcedCommit || timing.pollDeadline(lastHeartbeat + interval);
         if (due) {
             sendHeartbeat(null);
             announcedCommit = raft.commitIndex();
             lastHeartbeat = timing.now();
-            timing.after(interval);
+            timing.scheduleIn(interval);
         }
         return due;
     }
@@ -88,12 +91,13 @@ final class ResendingLeader extends Leader {
     /** Sends a follower that rejected the last request its next chunk of entries, unless one is on its way. */
     void resendIfRejected(Address member, CommitTable.Entry progress) {
         long next = progress.nextIndex();
-        if (!progress.sendSingleMessage() || next > raft.lastAppended()) {
+        boolean wasRejected = progress.sendSingleMessage(); // the superclass sets this flag after a rejection
+        if (!wasRejected || next > raft.lastAppended()) {
             return;
         }
         Resend previous = resends.get(member);
         boolean unacknowledged = previous != null && next <= previous.lastIndex();
-        if (previous != null && unacknowledged && !timing.isDue(previous.deadline())) {
+        if (previous != null && unacknowledged && !timing.pollDeadline(previous.deadline())) {
             return;
         }
         progress.sendSingleMessage(false);
@@ -109,7 +113,7 @@ final class ResendingLeader extends Leader {
                 ? Math.min(2 * previous.timeout(), MAX_RESEND_TIMEOUTS * timing.electionTimeout())
                 : 2 * timing.electionTimeout();
         resends.keySet().retainAll(raft.commitTable().keys());
-        resends.put(member, new Resend(last, timeout, timing.after(timeout)));
+        resends.put(member, new Resend(last, timeout, timing.scheduleIn(timeout)));
         lastEntries = timing.now();
         hardenedRaft.resendChunk(member, next, last);
         sendHeartbeat(member);

@@ -75,6 +75,11 @@ final class SnapshotScheduler {
         waiting.add(request);
     }
 
+    /** Takes a snapshot at once, because the stored one is unusable. */
+    void replace() {
+        appendedBytes = Math.max(thresholdBytes, MAX_POSTPONED_BYTES);
+    }
+
     void tick() {
         Result finished = result;
         if (inProgress != null && finished != null) {

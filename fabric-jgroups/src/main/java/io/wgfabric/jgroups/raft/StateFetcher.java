@@ -5,10 +5,11 @@ import io.wgfabric.jgroups.raft.ControlMessage.FetchedChunk;
 import io.wgfabric.jgroups.raft.ControlMessage.FetchedEntries;
 import io.wgfabric.jgroups.raft.ControlMessage.GenerationNotice;
 import io.wgfabric.jgroups.storage.DurableLog;
+import io.wgfabric.jgroups.storage.Snapshot;
 import io.wgfabric.jgroups.storage.SnapshotFile;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.security.SecureRandom;
+import java.util.Optional;
 import org.jgroups.Address;
 import org.jgroups.protocols.raft.LogEntries;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * a slow link nor starts over after an interruption. jgroups-raft sends a snapshot as one message instead.
  */
 final class StateFetcher {
+    private static final System.Logger LOG = System.getLogger(StateFetcher.class.getName());
     private static final int MAX_SNAPSHOT_BYTES = 1 << 30;
 
     /** The number of consecutive requests that a source may leave unanswered before another one may take over. */
@@ -46,7 +48,7 @@ final class StateFetcher {
     private final DurableLog storage;
     private final StateMachineAdapter machine;
     private final RaftTiming timing;
-    private final Runnable onServing;
+    private final SnapshotScheduler snapshots;
     private @Nullable Address source;
     private @Nullable Download download;
     private long requestId = new SecureRandom().nextLong();
@@ -54,19 +56,22 @@ final class StateFetcher {
     private long timeout;
     private int attempts;
 
-    /** @param onServing runs whenever another member has requested state */
     StateFetcher(
-            HardenedRaft raft, DurableLog storage, StateMachineAdapter machine, RaftTiming timing, Runnable onServing) {
+            HardenedRaft raft,
+            DurableLog storage,
+            StateMachineAdapter machine,
+            RaftTiming timing,
+            SnapshotScheduler snapshots) {
         this.raft = raft;
         this.storage = storage;
         this.machine = machine;
         this.timing = timing;
-        this.onServing = onServing;
+        this.snapshots = snapshots;
     }
 
     /** Tells one member, or all if it is null, this member's generation. */
     void announceGeneration(@Nullable Address member) {
-        raft.down(new GenerationNotice(generation()).toMessage(member));
+        raft.down(new GenerationNotice(storage.history(), generation()).toMessage(member));
     }
 
     /** Reacts to the generation of a member's message. Returns whether it is this member's too. */
@@ -83,9 +88,20 @@ final class StateFetcher {
         return machine.generation().number();
     }
 
-    /** Starts to fetch, unless a fetch is running. */
+    /** Returns whether this member may take over state of the given {@linkplain DurableLog#history history}. */
+    boolean isCompatible(long history) {
+        return history == storage.history()
+                || history == DurableLog.NO_HISTORY
+                || storage.history() == DurableLog.NO_HISTORY;
+    }
+
+    /**
+     * Starts to fetch, unless a fetch is running. While there is a leader, only a voter can be the source, because the
+     * source can replace the whole state.
+     */
     void fetchFrom(Address member) {
-        if (source == null) {
+        if (source == null
+                && (raft.leader() == null || machine.generation().voter(member).isPresent())) {
             source = member;
             attempts = 0;
             timeout = Math.max(timeout, timing.electionTimeout());
@@ -103,12 +119,12 @@ final class StateFetcher {
                 partial == null ? 0 : partial.received);
         raft.down(request.toMessage(source));
         sentAt = timing.now();
-        timing.after(timeout);
+        timing.scheduleIn(timeout);
     }
 
     /** Repeats an unanswered request. The timeout doubles, because a slow link may need that long for one chunk. */
     void tick() {
-        if (source != null && timing.isDue(sentAt + timeout)) {
+        if (source != null && timing.pollDeadline(sentAt + timeout)) {
             timeout = Math.min(2 * timeout, MAX_TIMEOUTS * timing.electionTimeout());
             if (++attempts < MAX_ATTEMPTS) {
                 sendRequest();
@@ -118,8 +134,8 @@ final class StateFetcher {
         }
     }
 
-    /** Stops waiting for a source whose connection has closed. The part of its snapshot that has arrived is kept. */
-    void onDisconnected(Address member) {
+    /** Stops waiting for a member if it is the source. The part of its snapshot that has arrived is kept. */
+    void abandon(Address member) {
         if (member.equals(source)) {
             source = null;
             timeout = 0;
@@ -127,17 +143,18 @@ final class StateFetcher {
     }
 
     /** Returns whether a response answers the last request, and adapts the timeout to it. */
-    private boolean accept(Address sender, long id) {
-        if (!sender.equals(source) || id != requestId) {
+    private boolean accept(Address sender, long history, long id) {
+        if (!sender.equals(source) || id != requestId || history == DurableLog.NO_HISTORY) {
             return false;
         }
+        storage.setHistory(history);
         attempts = 0;
         timeout = Math.max(timing.electionTimeout(), 4 * (timing.now() - sentAt));
         return true;
     }
 
     void onEntries(Address sender, FetchedEntries response) {
-        if (!accept(sender, response.id())) {
+        if (!accept(sender, response.history(), response.id())) {
             return;
         }
         download = null;
@@ -151,7 +168,9 @@ final class StateFetcher {
 
     void onChunk(Address sender, FetchedChunk response) {
         SnapshotFile.Chunk chunk = response.chunk();
-        if (!accept(sender, response.id()) || chunk.fileBytes() < 0 || chunk.fileBytes() > MAX_SNAPSHOT_BYTES) {
+        if (!accept(sender, response.history(), response.id())
+                || chunk.fileBytes() < 0
+                || chunk.fileBytes() > MAX_SNAPSHOT_BYTES) {
             return;
         }
         Download partial = chunk.offset() == 0 ? new Download(chunk) : download;
@@ -164,7 +183,12 @@ final class StateFetcher {
             if (partial.received < partial.content.length) {
                 download = partial;
             } else {
-                SnapshotFile.parse(partial.content).ifPresent(raft::install);
+                Optional<Snapshot> snapshot = SnapshotFile.parse(partial.content);
+                if (snapshot.isEmpty()) {
+                    LOG.log(System.Logger.Level.WARNING, "Received a damaged Raft snapshot; requesting it again");
+                    return; // the timeout repeats the request
+                }
+                raft.install(snapshot.get());
             }
         }
         sendRequest();
@@ -174,26 +198,32 @@ final class StateFetcher {
     void onRequest(Address requester, FetchRequest request) {
         long previous = request.commitIndex();
         if (previous < storage.firstAppended()) {
-            onServing.run();
-            raft.down(new FetchedChunk(request.id(), readChunk(request)).toMessage(requester));
+            sendChunk(requester, request);
             return;
         }
         var entries = new LogEntries();
         if (request.generation() < generation() && previous < raft.commitIndex()) {
-            onServing.run();
+            snapshots.postpone();
             long last = Math.min(raft.commitIndex(), storage.endOfChunk(previous + 1, HardenedRaft.MAX_CHUNK_BYTES));
             storage.forEach(
                     (entry, index) -> entries.add(entry), previous + 1, raft.endOfGeneration(previous + 1, last));
         }
-        raft.down(new FetchedEntries(request.id(), previous, entries).toMessage(requester));
+        raft.down(new FetchedEntries(storage.history(), request.id(), previous, entries).toMessage(requester));
     }
 
-    private SnapshotFile.Chunk readChunk(FetchRequest request) {
+    private void sendChunk(Address requester, FetchRequest request) {
         try {
-            return storage.snapshots()
+            SnapshotFile.Chunk chunk = storage.snapshots()
                     .readChunk(request.snapshotChecksum(), request.snapshotOffset(), HardenedRaft.MAX_CHUNK_BYTES);
+            snapshots.postpone();
+            raft.down(new FetchedChunk(storage.history(), request.id(), chunk).toMessage(requester));
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot read the Raft snapshot: " + e.getMessage(), e);
+            // The state in memory is intact. The requester asks again after its timeout.
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "Replacing the Raft snapshot, which cannot be read: {0}",
+                    e.getMessage());
+            snapshots.replace();
         }
     }
 }

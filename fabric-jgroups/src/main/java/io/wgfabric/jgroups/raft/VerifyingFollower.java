@@ -15,13 +15,18 @@ import org.jspecify.annotations.Nullable;
 final class VerifyingFollower extends Follower {
     private final DurableLog storage;
 
+    // How far the log is known to match that of the leader of one term.
+    private long matchTerm;
+    private long matchIndex;
+
     VerifyingFollower(HardenedRaft raft, DurableLog storage) {
         super(raft);
         this.storage = storage;
     }
 
     /**
-     * A rejection carries the commit index, because the log of any current leader matches up to there.
+     * A rejection carries the index from which the leader should continue. That is at least the commit index, because
+     * the log of any current leader matches up to there.
      *
      * @param leader the sender, or null for committed entries that were fetched from any member
      */
@@ -34,6 +39,8 @@ final class VerifyingFollower extends Follower {
             long entryTerm,
             long leaderCommit) {
         raft.leader(leader);
+        matchIndex = matchTerm == raft.currentTerm() ? Math.min(matchIndex, raft.lastAppended()) : 0;
+        matchTerm = raft.currentTerm();
         LogEntry[] received = entries == null ? new LogEntry[0] : entries.toArray();
         int known = 0;
         while (known < received.length && storage.termAt(previousIndex + known + 1) == received[known].term()) {
@@ -42,13 +49,14 @@ final class VerifyingFollower extends Follower {
         long lastKnown = previousIndex + known;
         boolean replacesCommitted = known < received.length && lastKnown < raft.commitIndex();
         if (storage.termAt(previousIndex) != previousTerm || replacesCommitted) {
-            return new AppendResult(AppendResult.Result.FAIL_ENTRY_NOT_FOUND, raft.commitIndex());
+            return new AppendResult(AppendResult.Result.FAIL_ENTRY_NOT_FOUND, Math.max(matchIndex, raft.commitIndex()));
         }
         var fresh = new LogEntries();
         for (int i = known; i < received.length; i++) {
             fresh.add(received[i]);
         }
         long verified = previousIndex + received.length;
+        matchIndex = Math.max(matchIndex, verified);
         super.handleAppendEntriesRequest(
                 fresh,
                 leader,

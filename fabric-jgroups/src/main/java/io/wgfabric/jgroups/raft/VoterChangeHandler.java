@@ -6,7 +6,9 @@ import io.wgfabric.jgroups.raft.ControlMessage.VoterRequest;
 import io.wgfabric.jgroups.raft.PendingRequests.Request;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -22,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * messages and leader changes without any further protocol.
  */
 final class VoterChangeHandler {
-    /** The number of committed entries that a learner may lack when it becomes a voter. */
-    private static final int MAX_LEARNER_LAG = 1000;
+    /** A learner becomes a voter if it acknowledges the entry at this index before the deadline. */
+    private record CatchUp(MemberId learner, long term, long index, long deadline) {}
 
     private record Change(Request request, String member, boolean votes) {}
 
@@ -34,6 +36,7 @@ final class VoterChangeHandler {
     private final Supplier<List<MemberId>> connected;
     private final Predicate<String> allowedMembers;
     private final List<Change> changes = new ArrayList<>();
+    private final Map<Address, CatchUp> catchUps = new HashMap<>();
     private long retryDeadline;
     private @Nullable Request handover;
     private long stopProposedInTerm;
@@ -71,8 +74,8 @@ final class VoterChangeHandler {
         changes.forEach(this::completeIfSettled);
         changes.removeIf(change -> change.request().isDone());
         Address leader = raft.leader();
-        if (!changes.isEmpty() && leader != null && timing.isDue(retryDeadline)) {
-            retryDeadline = timing.after(timing.heartbeatInterval());
+        if (!changes.isEmpty() && leader != null && timing.pollDeadline(retryDeadline)) {
+            retryDeadline = timing.scheduleIn(timing.heartbeatInterval());
             for (Change change : changes) {
                 if (change.request().setMayTakeEffect(true)) {
                     raft.down(new VoterRequest(raft.currentTerm(), change.member(), change.votes()).toMessage(leader));
@@ -116,10 +119,7 @@ final class VoterChangeHandler {
             return;
         }
         if (request.votes()) {
-            find(name)
-                    .filter(this::hasCaughtUp)
-                    .ifPresent(learner ->
-                            proposeStop(machine.generation().with(learner).ledBy(self)));
+            find(name).ifPresent(this::startCatchUp);
         } else if (name.equals(self.name())) {
             // The successor removes this member. A remaining voter is then the first to know of the commit.
             proposeHandover();
@@ -128,9 +128,30 @@ final class VoterChangeHandler {
         }
     }
 
-    private boolean hasCaughtUp(MemberId learner) {
-        long matchIndex = raft.matchIndex(learner);
-        return matchIndex > 0 && matchIndex >= raft.commitIndex() - MAX_LEARNER_LAG;
+    /**
+     * Gives a learner one election timeout to acknowledge the entries that exist now (Raft dissertation, section 4.2.1).
+     * A learner that cannot do so would delay writes as a voter. The next request starts another attempt.
+     */
+    private void startCatchUp(MemberId learner) {
+        catchUps.values().removeIf(this::hasExpired);
+        long deadline = timing.now() + timing.electionTimeout();
+        catchUps.putIfAbsent(
+                learner.address(), new CatchUp(learner, raft.currentTerm(), raft.lastAppended(), deadline));
+        raft.query(learner);
+    }
+
+    private boolean hasExpired(CatchUp catchUp) {
+        return catchUp.term() != raft.currentTerm() || timing.now() > catchUp.deadline();
+    }
+
+    void onFollowerResponse(Address follower) {
+        CatchUp catchUp = catchUps.get(follower);
+        if (catchUp != null
+                && !hasExpired(catchUp)
+                && raft.matchIndex(catchUp.learner()) >= catchUp.index()
+                && canProposeStop()) {
+            proposeStop(machine.generation().with(catchUp.learner()).ledBy(self));
+        }
     }
 
     private void continueHandover(Request request) {

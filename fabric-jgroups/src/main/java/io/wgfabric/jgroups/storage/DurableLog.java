@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * The storage behind jgroups-raft's {@link Log} interface. Each file consists of {@link Frames}:
  *
  * <ul>
- *   <li>{@value #MEMBER_FILE}: the format version, the disk ID, the term, the commit index when that term began, and
+ *   <li>{@value #MEMBER_FILE}: the format version, the disk ID, the history, the term, the commit index when that term began, and
  *       the owner. Replaced atomically.
  *   <li>{@value #LOG_FILE}: the index and term that precede the first entry, then one frame per synced append. A frame
  *       replaces all entries from its first index on.
@@ -53,6 +53,9 @@ public final class DurableLog implements Log {
 
     /** The term of an index that is not in the log. */
     public static final long NO_TERM = -1;
+
+    /** The history of a member that has not received any state. */
+    public static final long NO_HISTORY = 0;
 
     private static final byte FORMAT_VERSION = 1;
     private static final int POSITION_BYTES = 2 * Long.BYTES;
@@ -75,6 +78,7 @@ public final class DurableLog implements Log {
     private @Nullable RandomAccessFile commitFile;
     private @Nullable DirectoryLock lock;
     private long diskId;
+    private long history = NO_HISTORY;
     private long term;
     private long baseIndex;
     private long baseTerm;
@@ -96,7 +100,7 @@ public final class DurableLog implements Log {
     }
 
     /**
-     * Opens or creates the data directory of a member, and locks it until {@link #release}.
+     * Opens or creates the data directory of a member, and locks it until {@link #release}. See {@link #prepareForWriting}.
      *
      * @throws IOException if the directory is in use, is corrupt or belongs to another member
      */
@@ -139,9 +143,17 @@ public final class DurableLog implements Log {
         if (commitIndex > lastAppended()) {
             throw corrupt(LOG_FILE, "ends at index " + lastAppended() + ", but " + commitIndex + " was committed");
         }
-        // Drops an interrupted write, and syncs whatever a killed process left in the page cache.
+    }
+
+    /**
+     * Drops an interrupted write, and syncs whatever a killed process left in the page cache. Call this before writing,
+     * and before acknowledging any entry. Until then, an existing directory is only read.
+     */
+    public DurableLog prepareForWriting() throws IOException {
         rewriteLog();
+        Util.close(commitFile);
         commitFile = new RandomAccessFile(directory.resolve(COMMIT_FILE).toFile(), "rw");
+        return this;
     }
 
     private void create() throws IOException {
@@ -168,6 +180,7 @@ public final class DurableLog implements Log {
             throw new IOException(directory + " was written by a newer version; upgrade this manager");
         }
         diskId = in.getLong();
+        history = in.getLong();
         term = in.getLong();
         commitIndex = in.getLong();
         String stored = UTF_8.decode(in).toString();
@@ -182,9 +195,10 @@ public final class DurableLog implements Log {
      */
     private void writeMember() throws IOException {
         byte[] text = owner.getBytes(UTF_8);
-        ByteBuffer frame = Frames.allocate(1 + 3 * Long.BYTES + text.length);
+        ByteBuffer frame = Frames.allocate(1 + 4 * Long.BYTES + text.length);
         frame.put(FORMAT_VERSION)
                 .putLong(diskId)
+                .putLong(history)
                 .putLong(term)
                 .putLong(commitIndex)
                 .put(text);
@@ -297,6 +311,22 @@ public final class DurableLog implements Log {
     /** Returns the identity of the member that owns this disk. */
     public MemberId member() {
         return new MemberId(name, diskId);
+    }
+
+    /**
+     * Returns a random number that all copies of this log share. A new cluster and each disaster recovery start a new
+     * history. Two recoveries of one cluster have the same indexes and terms for different entries, so only this number
+     * keeps one from overwriting the other.
+     */
+    public long history() {
+        return history;
+    }
+
+    public void setHistory(long newHistory) {
+        if (newHistory != history) {
+            history = newHistory;
+            write(this::writeMember);
+        }
     }
 
     public SnapshotFile snapshots() {

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The file with a member's latest snapshot. It is replaced atomically, and only by a later snapshot. Thread-safe. */
+/** The file with a member's latest snapshot. It is replaced atomically, and never by an earlier snapshot. Thread-safe. */
 public final class SnapshotFile {
     public static final String NAME = "state.snapshot";
 
@@ -57,7 +57,7 @@ public final class SnapshotFile {
         if (closed) {
             throw new IOException("the Raft log is closed");
         }
-        if (snapshot.index() <= index) {
+        if (snapshot.index() < Math.max(1, index)) {
             return;
         }
         byte[] content = snapshot.encode();
@@ -72,13 +72,20 @@ public final class SnapshotFile {
         bytes = content.length;
     }
 
-    /** Returns a part of the file. It starts at the offset if the file has this checksum, and at 0 otherwise. */
+    /**
+     * Returns a part of the file. It starts at the offset if the file has this checksum, and at 0 otherwise.
+     *
+     * @throws IOException if the file cannot be read, or is found to be damaged before its first part is returned
+     */
     public Chunk readChunk(int checksum, int offset, int maxBytes) throws IOException {
         try (var in = new RandomAccessFile(file.toFile(), "r")) {
             int fileBytes = Math.toIntExact(in.length());
             in.seek(Frames.HEADER_BYTES - Integer.BYTES);
             int actualChecksum = in.readInt();
             int start = actualChecksum == checksum && offset >= 0 && offset < fileBytes ? offset : 0;
+            if (start == 0) {
+                var unused = Frames.firstPayload(file, Frames.readFile(file));
+            }
             byte[] part = new byte[Math.min(maxBytes, fileBytes - start)];
             in.seek(start);
             in.readFully(part);

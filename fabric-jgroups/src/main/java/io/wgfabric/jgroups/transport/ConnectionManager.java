@@ -92,8 +92,13 @@ final class ConnectionManager {
 
     void start() throws IOException {
         listener = network.listen(socket -> {
-            if (authenticator.admit(socket, true)) {
-                execute(() -> open(socket, true));
+            try {
+                if (authenticator.admit(socket, true)) {
+                    execute(() -> open(socket, true));
+                }
+            } catch (RuntimeException e) {
+                LOG.log(System.Logger.Level.WARNING, "Cannot accept a connection from another manager", e);
+                Util.close(socket);
             }
         });
         execute(this::runMaintenance);
@@ -114,13 +119,23 @@ final class ConnectionManager {
     private void runMaintenance() {
         try {
             while (!closed) {
-                authenticator.abortExpiredHandshakes();
-                connections().forEach(this::closeIfRevoked);
-                var unused = wakeups.tryAcquire(dialMissingMembers(), TimeUnit.NANOSECONDS);
+                var unused = wakeups.tryAcquire(maintain(), TimeUnit.NANOSECONDS);
                 wakeups.drainPermits();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Returns the nanoseconds until the next run. A failure in the application's callbacks skips only this one. */
+    private long maintain() {
+        try {
+            authenticator.abortExpiredHandshakes();
+            connections().forEach(this::closeIfRevoked);
+            return dialMissingMembers();
+        } catch (RuntimeException e) {
+            LOG.log(System.Logger.Level.WARNING, "Cannot check the connections to the other managers; retrying", e);
+            return MAX_DIAL_DELAY.toNanos();
         }
     }
 

@@ -3,6 +3,7 @@ package io.wgfabric.jgroups.transport;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Comparator;
@@ -10,7 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
@@ -30,6 +30,7 @@ final class MemberAuthenticator {
 
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_LOGGED_REJECTIONS = 64;
+    private static final Duration LOG_INTERVAL = Duration.ofMinutes(10);
     private static final System.Logger LOG = System.getLogger(MemberAuthenticator.class.getName());
 
     private record PendingHandshake(boolean inbound, String host, long deadlineNanos) {}
@@ -38,7 +39,7 @@ final class MemberAuthenticator {
     private final Handshake local;
     private final Predicate<String> allowedMembers;
     private final Map<Socket, PendingHandshake> pending = new LinkedHashMap<>();
-    private final Set<String> loggedRejections = ConcurrentHashMap.newKeySet();
+    private final Map<String, Long> loggedAtNanos = new ConcurrentHashMap<>();
     private final LongAdder rejections = new LongAdder();
     private boolean closed;
 
@@ -51,7 +52,7 @@ final class MemberAuthenticator {
     /** Starts the time limit for a socket's handshakes. Returns false after closing a socket that may not connect. */
     synchronized boolean admit(Socket socket, boolean inbound) {
         InetAddress source = socket.getInetAddress();
-        String host = source == null ? "the application's channel" : source.getHostAddress();
+        String host = hostOf(socket);
         boolean denied = inbound && source != null && !config.allowedSources().test(source);
         if (denied) {
             reject(host, "its source address is not allowed");
@@ -63,6 +64,12 @@ final class MemberAuthenticator {
         pending.put(socket, new PendingHandshake(inbound, host, System.nanoTime() + HANDSHAKE_TIMEOUT.toNanos()));
         evictExcessHandshake();
         return true;
+    }
+
+    /** Returns the peer's IP address, or its JGroups address on an application's channel. */
+    private static String hostOf(Socket socket) {
+        InetAddress address = socket.getInetAddress();
+        return address == null ? String.valueOf(socket.getRemoteSocketAddress()) : address.getHostAddress();
     }
 
     /** Closes the oldest handshake of the host that has the most, so that a flood cannot lock members out. */
@@ -100,7 +107,10 @@ final class MemberAuthenticator {
         try {
             connection = handshake(socket, inbound);
         } catch (IOException | RuntimeException e) {
-            LOG.log(System.Logger.Level.DEBUG, "Handshake with {0} failed: {1}", socket.getInetAddress(), e.toString());
+            LOG.log(System.Logger.Level.DEBUG, "Handshake with {0} failed: {1}", hostOf(socket), e.toString());
+            if (e.getCause() instanceof CertificateException invalid) {
+                reject(hostOf(socket), "its certificate is invalid: " + invalid.getMessage());
+            }
         } finally {
             synchronized (this) {
                 pending.remove(socket);
@@ -158,10 +168,12 @@ final class MemberAuthenticator {
         return allowed;
     }
 
-    /** Counts a rejected connection or message, and logs the first one of each peer. */
+    /** Counts a rejected connection or message, and logs each peer and reason once per interval. */
     void reject(String peer, String reason) {
         rejections.increment();
-        if (loggedRejections.size() < MAX_LOGGED_REJECTIONS && loggedRejections.add(peer)) {
+        long now = System.nanoTime();
+        loggedAtNanos.values().removeIf(loggedAt -> now - loggedAt > LOG_INTERVAL.toNanos());
+        if (loggedAtNanos.size() < MAX_LOGGED_REJECTIONS && loggedAtNanos.putIfAbsent(peer + reason, now) == null) {
             LOG.log(System.Logger.Level.WARNING, "Dropping Raft messages from {0}: {1}", peer, reason);
         }
     }

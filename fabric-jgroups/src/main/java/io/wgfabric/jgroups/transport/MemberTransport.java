@@ -2,7 +2,6 @@ package io.wgfabric.jgroups.transport;
 
 import io.wgfabric.jgroups.membership.MemberId;
 import io.wgfabric.jgroups.transport.MemberConnection.Frame;
-import java.io.DataInput;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.security.SecureRandom;
@@ -10,17 +9,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jgroups.Address;
-import org.jgroups.BytesMessage;
-import org.jgroups.EmptyMessage;
 import org.jgroups.Message;
-import org.jgroups.ObjectMessage;
 import org.jgroups.PhysicalAddress;
 import org.jgroups.Version;
-import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.NoBundler;
 import org.jgroups.protocols.TP;
-import org.jgroups.protocols.raft.LogEntries;
-import org.jgroups.util.ByteArrayDataInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,7 +66,7 @@ public final class MemberTransport extends TP {
         return null;
     }
 
-    /** Counts a message that its sender was not allowed to send, and logs the first one of each sender. */
+    /** Counts a message that its sender was not allowed to send, and logs it unless it has recently been logged. */
     public void reject(MemberId sender, String reason) {
         authenticator.reject(sender.name(), reason);
     }
@@ -108,7 +101,7 @@ public final class MemberTransport extends TP {
     private void deliver(MemberId sender, byte[] bytes) {
         Message message;
         try {
-            message = decode(bytes);
+            message = MessageDecoder.decode(bytes);
         } catch (IOException | ClassNotFoundException | RuntimeException e) {
             reject(sender, "it sent a malformed message");
             return;
@@ -118,34 +111,6 @@ public final class MemberTransport extends TP {
         } else if (!unicastDestMismatch(message.getDest())) {
             // Equal addresses can carry different Raft IDs, so the address from the wire is not used.
             up_prot.up(message.setSrc(sender.address()));
-        }
-    }
-
-    /** Reads the three kinds of messages that Raft uses. Others could make JGroups instantiate arbitrary classes. */
-    private static Message decode(byte[] bytes) throws IOException, ClassNotFoundException {
-        // The version was checked in the handshake, and the flags only repeat whether there is a destination.
-        int preamble = Short.BYTES + Byte.BYTES;
-        var in = new ByteArrayDataInputStream(bytes, preamble, bytes.length - preamble);
-        Message message = switch (in.readShort()) {
-            case Message.EMPTY_MSG -> new EmptyMessage();
-            case Message.BYTES_MSG -> new BytesMessage();
-            case Message.OBJ_MSG -> new LogEntriesMessage();
-            default -> throw new IOException("unexpected message type");
-        };
-        message.readFrom(in);
-        return message;
-    }
-
-    /** An object message that can contain only log entries. */
-    private static final class LogEntriesMessage extends ObjectMessage {
-        @Override
-        public void readPayload(DataInput in) throws IOException, ClassNotFoundException {
-            if (in.readByte() == 0 || in.readShort() != ClassConfigurator.getMagicNumber(LogEntries.class)) {
-                throw new IOException("unexpected payload");
-            }
-            var entries = new LogEntries();
-            entries.readFrom(in);
-            setObject(entries);
         }
     }
 

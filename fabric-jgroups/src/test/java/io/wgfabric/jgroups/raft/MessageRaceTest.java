@@ -66,7 +66,8 @@ final class MessageRaceTest {
     @BeforeEach
     void start() throws Exception {
         replica = new CommandRecordingReplica();
-        storage = DurableLog.open(directory, "test", "c", () -> RaftLogMetricsListener.NONE, failures::add);
+        storage = DurableLog.open(directory, "test", "c", () -> RaftLogMetricsListener.NONE, failures::add)
+                .prepareForWriting();
         self = storage.member();
         generation = new Generation(1, List.of(A, B, self));
         if (storage.lastAppended() == 0) {
@@ -332,11 +333,10 @@ final class MessageRaceTest {
     }
 
     @Test
-    void lateResponseDoesNotSetAFollowerBack() {
+    void lateAcknowledgmentDoesNotSetAFollowerBack() {
         lead(1);
         respond(A.address(), AppendResult.Result.OK, 1);
 
-        respond(A.address(), AppendResult.Result.FAIL_ENTRY_NOT_FOUND, 0);
         respond(A.address(), AppendResult.Result.OK, 0);
 
         assertEquals(BASE_INDEX + 1, raft.matchIndex(A));

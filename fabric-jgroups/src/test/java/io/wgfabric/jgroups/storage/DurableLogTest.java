@@ -40,7 +40,8 @@ final class DurableLogTest {
     }
 
     private DurableLog open(String owner) throws IOException {
-        return DurableLog.open(directory, "test", owner, () -> RaftLogMetricsListener.NONE, failures::add);
+        return DurableLog.open(directory, "test", owner, () -> RaftLogMetricsListener.NONE, failures::add)
+                .prepareForWriting();
     }
 
     @AfterEach

@@ -226,6 +226,7 @@ class OperatorApiTest extends ManagerTestBase {
                 status.path("cluster").asString());
         assertEquals("m1", status.path("leader").path("name").asString());
         assertEquals(manager.view().digest().hex(), status.path("digest").asString());
+        assertEquals("in-memory", status.path("engine").asString());
         assertEquals(2, status.path("nodes").path("total").asInt());
         assertEquals("leader", status.path("managers").get(0).path("role").asString());
         assertEquals(manager.context.self().text(), status.path("voters").get(0).asString());
