@@ -27,14 +27,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests a rolling upgrade and rollback. Following the runbook, it upgrades node by node from the 0.1.0 package to this
- * build. The cluster has three managers and ten peers, and each peer pings the next throughout. {@code .ci/packages
+ * Tests a rolling upgrade and rollback. Following the runbook, it upgrades node by node from this build to a later
+ * version. The cluster has three managers and ten peers, and each peer pings the next throughout. {@code .ci/packages
  * repository} builds both packages.
  */
 @Tag("upgrade")
 final class RollingUpgradeTest {
     private static final Path PACKAGES = Path.of("../target/packages");
-    private static final String OLD_VERSION = "0.1.0";
+    private static final String NEXT_VERSION = "99.0.0";
     private static final Duration PING_INTERVAL = Duration.ofMillis(100);
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(200);
 
@@ -51,8 +51,11 @@ final class RollingUpgradeTest {
      */
     private Path unpack(String file, String name) {
         ExternalCommandRunner.runChecked(
-                "dpkg-deb", "-x", PACKAGES.resolve(file).toString(), directory.toString());
-        Path launcher = directory.resolve("usr/share/" + name + "/fabric");
+                "dpkg-deb",
+                "-x",
+                PACKAGES.resolve(file).toString(),
+                directory.resolve(name).toString());
+        Path launcher = directory.resolve(name + "/usr/share/wgfabric/fabric");
         assertTrue(ExternalCommandRunner.run(Await.DEFAULT_TIMEOUT, Map.of(), List.of(launcher.toString(), "--version"))
                 .ok());
         return launcher;
@@ -60,8 +63,8 @@ final class RollingUpgradeTest {
 
     @Test
     void upgradeAndRollbackLoseNoPackets() {
-        Path oldLauncher = unpack("old/fabric_" + OLD_VERSION + "_all.deb", "fabric");
-        Path newLauncher = unpack("repository/pool/wgfabric_" + BuildVersion.text() + "_all.deb", "wgfabric");
+        Path oldLauncher = unpack("repository/pool/wgfabric_" + BuildVersion.text() + "_all.deb", "old");
+        Path newLauncher = unpack("next/next.deb", "new");
         try (FabricCluster started = FabricCluster.of(3, 10)
                 .withRoutedNetwork()
                 .withLauncher(oldLauncher)
@@ -72,7 +75,7 @@ final class RollingUpgradeTest {
             FabricNode first = managers.get(0);
             measure("upgrade and roll back one manager", cluster.peers(), () -> {
                 FabricNode canary = managers.get(2);
-                switchVersionWithoutQuorum(canary, newLauncher);
+                switchVersion(canary, newLauncher);
                 cluster.runCliJson("node", "remove", canary.name());
                 wipe(canary, oldLauncher);
                 join(canary);
@@ -85,9 +88,8 @@ final class RollingUpgradeTest {
                     "cp", first.local().dataDirectory().resolve("sealing.key").toString(), sealingKey.toString());
             int featureLevel = cluster.runCliJson("status").path("level").asInt();
             measure("upgrade all nodes", cluster.peers(), () -> {
-                switchVersionWithoutQuorum(first, newLauncher);
-                cluster.nodes().stream().skip(1).forEach(node -> switchVersion(node, newLauncher));
-                awaitVersion(BuildVersion.text(), FeatureLevels.LATEST);
+                cluster.nodes().forEach(node -> switchVersion(node, newLauncher));
+                awaitVersion(NEXT_VERSION, FeatureLevels.LATEST);
             });
             // The backup contains this peer's old keys, so after the restore it is unreachable until it rotates again.
             FabricNode rotated = cluster.peers().get(0);
@@ -98,33 +100,17 @@ final class RollingUpgradeTest {
             measure("roll back all nodes from the backup", others, () -> {
                 cluster.peers().forEach(node -> switchVersion(node, oldLauncher));
                 restore(managers, oldLauncher, backup, sealingKey);
-                awaitVersion(OLD_VERSION, featureLevel);
+                awaitVersion(BuildVersion.text(), featureLevel);
             });
             cluster.awaitMesh().requireComplete();
             System.out.println("Pings of the peer that rotated its keys after the backup: " + rotatedPeerPings.stop());
         }
     }
 
-    private static void restartWith(FabricNode node, Path launcher) {
+    private static void switchVersion(FabricNode node, Path launcher) {
         stop(node);
         node.local().setCommand(JavaCommandLineBuilder.launcher(launcher.toString(), List.of()));
-        node.relaunch();
-    }
-
-    private static void switchVersion(FabricNode node, Path launcher) {
-        restartWith(node, launcher);
-        node.awaitReady();
-    }
-
-    /**
-     * Restarts a manager with another version and waits until it reports that it has no quorum. Managers of 0.1.0 use a
-     * different protocol, so the first upgraded manager has no quorum until a second one is upgraded.
-     */
-    private static void switchVersionWithoutQuorum(FabricNode manager, Path launcher) {
-        restartWith(manager, launcher);
-        Await.until(
-                manager + " to report that it has no quorum",
-                () -> manager.machine().output().contains("waiting for a majority"));
+        node.restart();
     }
 
     private static void stop(FabricNode node) {

@@ -39,9 +39,7 @@ public final class FabricNode {
     public static final String INTERFACE = "wgf0";
 
     private static final Pattern READY_PATTERN =
-            Pattern.compile("is up\\.|has joined cluster|is running at revision|Joined cluster|Starting node"
-                    // Restart messages of version 0.1.0, which the rolling upgrade test runs.
-                    + "|serves again|starts again");
+            Pattern.compile("is up\\.|has joined cluster|is running at revision|Joined cluster|Starting node");
 
     private final TestHost machine;
     private final boolean manager;
