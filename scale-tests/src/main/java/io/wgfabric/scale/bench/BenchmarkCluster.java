@@ -65,8 +65,11 @@ final class BenchmarkCluster implements AutoCloseable {
         return FabricCluster.of(DEFAULT_SIZE, 0).withEngine(FabricCluster.Engine.PROCESS);
     }
 
-    /** Starts a cluster whose members run {@code mainClass}. Each serves clients with a {@link BenchmarkRpcServer}. */
-    static BenchmarkCluster start(BenchmarkRun run, FabricCluster.Builder builder, Class<?> mainClass)
+    /**
+     * Starts a cluster whose members run {@code mainClass}. Each serves clients with a {@link BenchmarkRpcServer}.
+     */
+    static BenchmarkCluster start(
+            BenchmarkRun run, FabricCluster.Builder builder, Class<?> mainClass, String... jvmOptions)
             throws IOException {
         BenchmarkCluster members = new BenchmarkCluster(run, builder, false, (index, dataDirectory, addresses, ca) -> {
             List<InetSocketAddress> peers = addresses.stream()
@@ -75,17 +78,16 @@ final class BenchmarkCluster implements AutoCloseable {
             InetSocketAddress clientAddress =
                     BenchmarkMemberConfig.parseAddress(addresses.get(index) + ":" + CLIENT_PORT);
             return JavaCommandLineBuilder.forMainClass(
-                    List.of("-Xms512m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true"),
+                    ExternalCommandRunner.args(
+                            "-Xms512m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true", List.of(jvmOptions)),
                     mainClass,
                     new BenchmarkMemberConfig(peers, index, clientAddress, dataDirectory, ca.directory())
                             .toArguments());
         });
         if (mainClass == RaftBenchmarkNodeMain.class) {
-            members.node(0)
-                    .machine()
-                    .sh(
-                            "\"$@\"",
-                            JavaCommandLineBuilder.forMainClass(BenchmarkCluster.class, members.clientAddresses()));
+            for (int i = 1; i < members.clientAddresses().size(); i++) {
+                members.administer(0, "add " + BenchmarkMemberConfig.id(i));
+            }
         }
         return members;
     }
@@ -127,24 +129,30 @@ final class BenchmarkCluster implements AutoCloseable {
     }
 
     /**
-     * Runs a helper process that makes every member a Raft voter. Members are reachable only from their own network.
+     * Runs a command of {@link BenchmarkRpcServer.LogBackend#administer} on a member. It uses a helper process, because
+     * members are reachable only from their own network.
      */
-    public static void main(String[] clientAddresses) throws IOException {
-        Await.until("the first member to become leader", () -> isLeader(clientAddresses[0]));
-        try (BenchmarkRpcClient client =
-                new BenchmarkRpcClient(BenchmarkMemberConfig.parseAddress(clientAddresses[0]))) {
-            for (int i = 1; i < clientAddresses.length; i++) {
-                client.call(BenchmarkRpcServer.ADD_VOTER, BenchmarkMemberConfig.id(i), Await.DEFAULT_TIMEOUT);
-            }
+    void administer(int member, String command) {
+        String address = clientAddresses().get(member);
+        node(member)
+                .machine()
+                .sh("\"$@\"", JavaCommandLineBuilder.forMainClass(BenchmarkCluster.class, address, command));
+    }
+
+    /** The helper process of {@link #administer}. The arguments are the member's client address and the command. */
+    public static void main(String[] arguments) throws IOException {
+        Await.until("the member to serve clients", () -> !status(arguments[0]).isEmpty());
+        try (var client = new BenchmarkRpcClient(BenchmarkMemberConfig.parseAddress(arguments[0]))) {
+            client.call(BenchmarkRpcServer.ADMINISTER, arguments[1], Await.DEFAULT_TIMEOUT);
         }
     }
 
-    private static boolean isLeader(String clientAddress) {
+    /** Returns a member's status line, or an empty string if it does not respond. */
+    private static String status(String clientAddress) {
         try (BenchmarkRpcClient client = new BenchmarkRpcClient(BenchmarkMemberConfig.parseAddress(clientAddress))) {
-            return client.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(2))
-                    .startsWith("leader");
+            return client.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(2));
         } catch (IOException e) {
-            return false;
+            return "";
         }
     }
 
@@ -174,8 +182,9 @@ final class BenchmarkCluster implements AutoCloseable {
         return Await.value(
                 "a leader to be elected",
                 () -> clientAddresses().stream()
-                        .filter(clientAddress ->
-                                etcd ? etcdClient(clientAddress).isLeader() : isLeader(clientAddress))
+                        .filter(clientAddress -> etcd
+                                ? etcdClient(clientAddress).isLeader()
+                                : status(clientAddress).startsWith("leader"))
                         .findFirst());
     }
 

@@ -21,7 +21,6 @@ import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 
@@ -95,11 +94,5 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
         boolean allVotersJoined = status.voters().size() == BenchmarkCluster.DEFAULT_SIZE;
         return (allVotersJoined ? status.role().name().toLowerCase(Locale.ROOT) : "growing") + " " + status.term() + " "
                 + token;
-    }
-
-    @Override
-    public CompletionStage<Void> addVoter(String member) {
-        return CompletableFuture.failedFuture(
-                new IllegalStateException("the join benchmark does not support adding Raft voters"));
     }
 }

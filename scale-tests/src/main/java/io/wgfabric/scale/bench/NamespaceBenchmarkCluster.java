@@ -1,25 +1,30 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
+import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.netns.LinkFaultInjector;
+import io.wgfabric.simulation.netns.LinkFaultInjector.BlockedLink;
 import io.wgfabric.simulation.netns.NamespaceTestHost;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /** A benchmark cluster in network namespaces. A {@link WriteAvailabilityProbeMain} observes it from another host. */
 final class NamespaceBenchmarkCluster {
     private static final long MAX_ACK_AGE_NANOS = 300_000_000;
+    private static final long STEADY_NANOS = 2_500_000_000L;
 
     private final BenchmarkCluster cluster;
     private final LinkFaultInjector linkFaults = new LinkFaultInjector();
     private final int size;
     private final WriteAvailabilityLogParser probeLog;
 
-    NamespaceBenchmarkCluster(BenchmarkCluster cluster) {
+    NamespaceBenchmarkCluster(BenchmarkCluster cluster, int valueBytes) {
         this.cluster = cluster;
         size = cluster.clientAddresses().size();
         NamespaceTestHost host = cluster.cluster.network().add("client", "10.77.9.9");
@@ -28,8 +33,8 @@ final class NamespaceBenchmarkCluster {
         List<String> addresses = cluster.clientAddresses().stream()
                 .map(address -> (cluster.isEtcd() ? "http://" : "") + address)
                 .toList();
-        List<String> command =
-                JavaCommandLineBuilder.forMainClass(List.of("-Xmx512m"), WriteAvailabilityProbeMain.class, addresses);
+        List<String> command = JavaCommandLineBuilder.forMainClass(
+                List.of("-Xmx512m"), WriteAvailabilityProbeMain.class, valueBytes, addresses);
         host.spawn(Map.of(), host.logFile(), command);
         awaitConverged();
     }
@@ -38,8 +43,9 @@ final class NamespaceBenchmarkCluster {
         return FabricCluster.of(size, 0).withEngine(FabricCluster.Engine.NETNS);
     }
 
+    /** Returns a member. Indexes wrap around, so {@code leader + 1} is always a follower. */
     FabricNode node(int index) {
-        return cluster.node(index);
+        return cluster.node(index % size);
     }
 
     /** Silently drops all traffic to and from a member, or restores it. */
@@ -47,8 +53,43 @@ final class NamespaceBenchmarkCluster {
         linkFaults.setIsolated(node(member).host(), isolated);
     }
 
-    WriteAvailabilityLogParser probeLog() {
-        return probeLog.refresh();
+    /** Silently drops all traffic on the links of a pattern, or restores it. */
+    void setPartitioned(PartitionPattern pattern, int leader, boolean partitioned) {
+        List<BlockedLink> links = new ArrayList<>();
+        for (PartitionPattern.Link link : pattern.cut()) {
+            NamespaceTestHost first = node(leader + link.low()).host();
+            NamespaceTestHost second = node(leader + link.high()).host();
+            links.addAll(List.of(new BlockedLink(first, second), new BlockedLink(second, first)));
+        }
+        if (partitioned) {
+            linkFaults.block(links);
+        } else {
+            linkFaults.unblock(links);
+        }
+    }
+
+    void limitDownlink(int member, int megabitsPerSecond) {
+        cluster.cluster.network().limitDownlink(node(member).host(), megabitsPerSecond);
+    }
+
+    /** Runs a command of {@link BenchmarkRpcServer.LogBackend#administer} on a member. */
+    void administer(int member, String command) {
+        cluster.administer(member % size, command);
+    }
+
+    /** Makes the running members discard their entries, so that a member that is behind needs a snapshot. */
+    void compactLogs() {
+        IntStream.range(0, size).filter(i -> node(i).isRunning()).forEach(i -> administer(i, "snapshot"));
+    }
+
+    /** Returns whether writes have been succeeding for longer than the interval between two bursts. */
+    boolean isSteady() {
+        return longestPauseSeconds(System.nanoTime() - STEADY_NANOS) < MAX_ACK_AGE_NANOS / 1e9;
+    }
+
+    /** Returns the longest pause between writes that has ended after the given time, or has not ended yet. */
+    double longestPauseSeconds(long sinceNanos) {
+        return probeLog.refresh().longestPauseNanos(sinceNanos) / 1e9;
     }
 
     int size() {
@@ -69,7 +110,7 @@ final class NamespaceBenchmarkCluster {
      * Returns whether the Raft cluster is stable. All members must agree on the leader and have caught up. A write must
      * have succeeded recently.
      */
-    boolean isConverged(long sinceNanos, long minAppliedIndex) {
+    private boolean isConverged(long sinceNanos, long minAppliedIndex) {
         WriteAvailabilityLogParser current = probeLog.refresh();
         String leader = current.status(0).leader();
         for (int i = 0; i < size; i++) {
@@ -84,7 +125,7 @@ final class NamespaceBenchmarkCluster {
                 return false;
             }
         }
-        long lastAckNanos = current.lastAckNanos(0);
+        long lastAckNanos = current.lastAckNanos();
         return lastAckNanos >= sinceNanos && System.nanoTime() - lastAckNanos <= MAX_ACK_AGE_NANOS;
     }
 

@@ -1,248 +1,205 @@
 package io.wgfabric.scale.bench;
 
+import static io.wgfabric.scale.bench.BenchmarkRun.format;
 import static io.wgfabric.scale.bench.NamespaceBenchmarkCluster.clusterBuilder;
 
+import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.RaftBenchmarkNodeMain;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
+import java.util.function.BiConsumer;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 
 /**
- * Measures how long writes are unavailable when one member is silently partitioned from the network. All its packets
- * are dropped and no connection is closed. Compares the fabric's Raft log with etcd at its default timings (100 ms
- * heartbeat, 1000 ms election timeout). Each cluster has a {@link WriteAvailabilityProbeMain}, and both lose a member
- * at the same moment. The partition heals once the other members have closed their connections and both clusters
- * accept writes again.
+ * Measures the longest pause between acknowledged writes during a fault, and during the recovery from it. The client
+ * is a {@link WriteAvailabilityProbeMain}, so a pause includes the time that a client needs to find a working member.
+ * The benchmark fails if writes do not resume, or if the cluster does not recover. Requires root.
+ *
+ * <ul>
+ *   <li>{@code -Dbench.scenarios=failures,partitions,state}: {@code failures} kills, stops or isolates one member,
+ *       and does the same to etcd at its default timings (100 ms heartbeat, 1000 ms election timeout). {@code
+ *       partitions} runs every {@link PartitionPattern}. {@code state} transfers 20 MB of state to a member
+ *   <li>{@code -Dbench.members=3,5}: the cluster sizes
+ *   <li>{@code -Dbench.rounds=5}: how often each fault is injected
+ *   <li>{@code -Dbench.seconds=5}: the minimum duration of a fault
+ * </ul>
  */
-public final class PartitionWriteOutageBenchmark {
-    /** How long writes must keep succeeding for a cluster to count as stable. It spans a burst of writes. */
-    private static final long STEADY_NANOS = TimeUnit.MILLISECONDS.toNanos(2_500);
+public final class WriteAvailabilityBenchmark {
+    private static final int STATE_BYTES = 20_000_000;
+    private static final int LARGE_VALUE_BYTES = 8192;
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
-
-    /** The role of the member to isolate. */
-    private enum IsolatedMemberRole {
-        LEADER("leader"),
-        FOLLOWER("follower");
-
-        private final String label;
-
-        IsolatedMemberRole(String label) {
-            this.label = label;
-        }
-
-        int select(NamespaceBenchmarkCluster cluster) {
-            int leader = cluster.leader();
-            return this == LEADER ? leader : (leader + 1) % cluster.size();
-        }
-    }
+    /** Larger values would by themselves fill half of the slow link. */
+    private static final int SMALL_VALUE_BYTES = 512;
 
     /**
-     * The result of isolating one cluster member. Holds the longest write outage during the isolation and the longest
-     * during the catch-up afterwards.
+     * A fault and its repair. Both act on a cluster and on the index of the member that was the leader before the
+     * fault.
      */
-    record IsolationSample(
-            int members,
-            String system,
-            String victim,
-            int round,
-            double isolatedGapMillis,
-            double recoveryGapMillis,
-            boolean recovered,
-            double loadAverage) {
-        double maxGapSeconds() {
-            return Math.max(isolatedGapMillis, recoveryGapMillis) / 1000;
-        }
-    }
+    private record Fault(
+            String name,
+            BiConsumer<NamespaceBenchmarkCluster, Integer> inject,
+            BiConsumer<NamespaceBenchmarkCluster, Integer> repair) {}
 
-    record BenchmarkResult(String machine, String etcdVersion, List<IsolationSample> samples) {}
+    private static final List<Fault> FAILURES = List.of(
+            new Fault(
+                    "leader killed",
+                    (cluster, leader) -> cluster.node(leader).kill(),
+                    (cluster, leader) -> cluster.node(leader).restart()),
+            new Fault(
+                    "leader stopped with SIGSTOP",
+                    (cluster, leader) -> cluster.node(leader).pause(),
+                    (cluster, leader) -> cluster.node(leader).unpause()),
+            new Fault(
+                    "leader isolated",
+                    (cluster, leader) -> cluster.setIsolated(leader, true),
+                    (cluster, leader) -> cluster.setIsolated(leader, false)),
+            new Fault(
+                    "follower isolated",
+                    (cluster, leader) -> cluster.setIsolated(leader + 1, true),
+                    (cluster, leader) -> cluster.setIsolated(leader + 1, false)));
+
+    private static final List<Fault> STATE_TRANSFERS = List.of(
+            new Fault(
+                    "leader leaves; a new member joins",
+                    (cluster, leader) -> {
+                        cluster.administer(leader + 1, "remove " + BenchmarkMemberConfig.id(leader));
+                        cluster.node(leader).kill();
+                        cluster.node(leader).wipe();
+                        cluster.compactLogs();
+                    },
+                    (cluster, leader) -> {
+                        cluster.node(leader).restart();
+                        cluster.administer(leader + 1, "add " + BenchmarkMemberConfig.id(leader));
+                    }),
+            new Fault(
+                    "follower killed; it catches up over 10 Mbit/s",
+                    (cluster, leader) -> {
+                        cluster.node(leader + 1).kill();
+                        cluster.compactLogs();
+                    },
+                    (cluster, leader) -> {
+                        cluster.limitDownlink(leader + 1, 10);
+                        cluster.node(leader + 1).restart();
+                        cluster.awaitConverged();
+                        cluster.limitDownlink(leader + 1, 10_000);
+                    }));
+
+    /** One fault. {@code recoverySeconds} ends when all members have caught up, and includes the start of a JVM. */
+    record Sample(
+            String system,
+            int members,
+            String fault,
+            double faultPauseSeconds,
+            double recoveryPauseSeconds,
+            double recoverySeconds,
+            double loadAverage) {}
+
+    record BenchmarkResult(String machine, List<Sample> samples) {}
 
     private final BenchmarkRun run;
-    private final List<IsolationSample> samples = new ArrayList<>();
+    private final List<Sample> samples = new ArrayList<>();
 
-    private PartitionWriteOutageBenchmark(BenchmarkRun run) {
+    private WriteAvailabilityBenchmark(BenchmarkRun run) {
         this.run = run;
     }
 
-    /**
-     * Runs the benchmark. For each cluster size in {@code -Dbench.members}, it runs {@code -Dbench.rounds} trials per
-     * role of the isolated member.
-     */
-    public static void main(String[] arguments) throws Exception {
-        long startNanos = System.nanoTime();
-        int rounds = BenchmarkRun.intOption("rounds", 20);
-        String members = System.getProperty("bench.members", "3,5");
-        List<Integer> sizes =
-                Arrays.stream(members.split(",", -1)).map(Integer::parseInt).toList();
-        try (BenchmarkRun run = BenchmarkRun.begin("isolation")) {
-            PartitionWriteOutageBenchmark benchmark = new PartitionWriteOutageBenchmark(run);
-            for (int size : sizes) {
-                try (BenchmarkCluster fabric =
-                                BenchmarkCluster.start(run, clusterBuilder(size), RaftBenchmarkNodeMain.class);
-                        BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, clusterBuilder(size))) {
-                    Map<String, NamespaceBenchmarkCluster> systems = new LinkedHashMap<>();
-                    systems.put("fabric", new NamespaceBenchmarkCluster(fabric));
-                    systems.put("etcd", new NamespaceBenchmarkCluster(etcd));
-                    benchmark.measure(systems, rounds);
+    public static void main(String[] arguments) throws IOException {
+        String scenarios = System.getProperty("bench.scenarios", "failures,partitions,state");
+        try (BenchmarkRun run = BenchmarkRun.begin("availability")) {
+            var benchmark = new WriteAvailabilityBenchmark(run);
+            for (String size : System.getProperty("bench.members", "3,5").split(",", -1)) {
+                for (String scenario : scenarios.split(",", -1)) {
+                    benchmark.runScenario(scenario, Integer.parseInt(size));
                 }
             }
-            benchmark.report(sizes);
-            BenchmarkRun.print("Total time: %.0f s", (System.nanoTime() - startNanos) / 1e9);
+            benchmark.report();
         }
     }
 
-    private void measure(Map<String, NamespaceBenchmarkCluster> systems, int rounds) throws InterruptedException {
-        for (int round = 1; round <= rounds; round++) {
-            for (IsolatedMemberRole victim : IsolatedMemberRole.values()) {
-                List<IsolationTrial> trials = new ArrayList<>();
-                systems.forEach(
-                        (system, cluster) -> trials.add(new IsolationTrial(system, cluster, victim.select(cluster))));
-                trials.forEach(IsolationTrial::isolate);
-                Await.poll(TIMEOUT, () -> trials.stream().allMatch(IsolationTrial::isSteady));
-                trials.forEach(IsolationTrial::heal);
-                Await.poll(TIMEOUT, () -> trials.stream().allMatch(IsolationTrial::isRecovered));
-                for (IsolationTrial trial : trials) {
-                    recordSample(trial.toSample(victim, round, run.sampleLoadAverage()));
-                    trial.restartIfUnhealthy();
-                }
+    private void runScenario(String scenario, int size) throws IOException {
+        switch (scenario) {
+            case "failures" -> {
+                measure(startLog(size, 0), LARGE_VALUE_BYTES, FAILURES);
+                measure(BenchmarkCluster.startEtcd(run, clusterBuilder(size)), LARGE_VALUE_BYTES, FAILURES);
             }
+            case "partitions" -> measure(startLog(size, 0), LARGE_VALUE_BYTES, partitions(size));
+            case "state" -> measure(startLog(size, STATE_BYTES), SMALL_VALUE_BYTES, STATE_TRANSFERS);
+            default -> throw new IllegalArgumentException("-Dbench.scenarios must list failures, partitions or state");
         }
     }
 
-    private void recordSample(IsolationSample sample) {
-        samples.add(sample);
-        BenchmarkRun.print(
-                "round %2d  %d servers  %-6s  isolated: %-32s  write outage: %6.0f ms,"
-                        + " after reconnecting: %6.0f ms  load average %.1f%s",
-                sample.round(),
-                sample.members(),
-                sample.system(),
-                sample.victim(),
-                sample.isolatedGapMillis(),
-                sample.recoveryGapMillis(),
-                sample.loadAverage(),
-                sample.recovered() ? "" : "  DID NOT RECOVER, restarting the cluster");
+    private BenchmarkCluster startLog(int size, int stateBytes) throws IOException {
+        String option = "-D" + RaftBenchmarkNodeMain.STATE_BYTES_PROPERTY + "=" + stateBytes;
+        return BenchmarkCluster.start(run, clusterBuilder(size), RaftBenchmarkNodeMain.class, option);
     }
 
-    /** One trial that cuts a cluster member off from the network and then reconnects it. */
-    private static final class IsolationTrial {
-        private final String system;
-        private final NamespaceBenchmarkCluster cluster;
-        private final int victim;
-        private long isolatedAtNanos;
-        private long healedAtNanos;
-        private long appliedIndexAtHeal;
-        private double isolatedGapMillis;
-
-        IsolationTrial(String system, NamespaceBenchmarkCluster cluster, int victim) {
-            this.system = system;
-            this.cluster = cluster;
-            this.victim = victim;
-        }
-
-        void isolate() {
-            isolatedAtNanos = System.nanoTime();
-            cluster.setIsolated(victim, true);
-        }
-
-        /** Returns whether the other members have detected the partition and writes have been succeeding steadily. */
-        boolean isSteady() {
-            WriteAvailabilityLogParser log = cluster.probeLog();
-            boolean detected = system.equals("etcd")
-                    || IntStream.range(0, cluster.size())
-                            .filter(i -> i != victim)
-                            .allMatch(i -> log.status(i).connected() < cluster.size());
-            return detected
-                    && log.lastAckNanos(0) - isolatedAtNanos > STEADY_NANOS
-                    && log.maxGapMillis(0, System.nanoTime() - STEADY_NANOS) < 300;
-        }
-
-        void heal() {
-            isolatedGapMillis = maxGapMillisSince(isolatedAtNanos);
-            appliedIndexAtHeal = cluster.probeLog().highestAppliedIndex();
-            healedAtNanos = System.nanoTime();
-            cluster.setIsolated(victim, false);
-        }
-
-        boolean isRecovered() {
-            return cluster.isConverged(healedAtNanos, appliedIndexAtHeal);
-        }
-
-        private double maxGapMillisSince(long sinceNanos) {
-            WriteAvailabilityLogParser log = cluster.probeLog();
-            return Math.max(log.maxGapMillis(0, sinceNanos), (System.nanoTime() - log.lastAckNanos(0)) / 1e6);
-        }
-
-        IsolationSample toSample(IsolatedMemberRole role, int round, double loadAverage) {
-            double recoveryGap = maxGapMillisSince(healedAtNanos);
-            return new IsolationSample(
-                    cluster.size(),
-                    system,
-                    role.label,
-                    round,
-                    isolatedGapMillis,
-                    recoveryGap,
-                    isRecovered(),
-                    loadAverage);
-        }
-
-        void restartIfUnhealthy() throws InterruptedException {
-            if (isRecovered()) {
-                return;
-            }
-            for (int i = 0; i < cluster.size(); i++) {
-                cluster.node(i).kill();
-            }
-            for (int i = 0; i < cluster.size(); i++) {
-                cluster.node(i).restart();
-            }
-            cluster.awaitConverged();
-        }
-    }
-
-    private void report(List<Integer> sizes) throws IOException {
-        MarkdownTable table = new MarkdownTable(
-                "members", "isolated", "rounds", "fabric median, s", "fabric max, s", "etcd median, s", "etcd max, s");
-        for (int size : sizes) {
-            for (IsolatedMemberRole victim : IsolatedMemberRole.values()) {
-                List<Double> fabric = gaps(size, victim, "fabric");
-                List<Double> etcd = gaps(size, victim, "etcd");
-                table.addRow(
-                        Integer.toString(size),
-                        victim.label,
-                        Integer.toString(fabric.size()),
-                        formatSeconds(BenchmarkRun.median(fabric)),
-                        formatSeconds(BenchmarkRun.max(fabric)),
-                        formatSeconds(BenchmarkRun.median(etcd)),
-                        formatSeconds(BenchmarkRun.max(etcd)));
-            }
-        }
-        run.printTable(table);
-        BenchmarkRun.print(
-                "Each value is the longest write outage caused by disconnecting and reconnecting one server. %s",
-                run.describeMachine());
-        run.writeResults(new BenchmarkResult(run.describeMachine(), BenchmarkCluster.etcdVersion(), samples));
-    }
-
-    private List<Double> gaps(int size, IsolatedMemberRole victim, String system) {
-        return samples.stream()
-                .filter(sample -> sample.members() == size
-                        && sample.victim().equals(victim.label)
-                        && sample.system().equals(system))
-                .map(IsolationSample::maxGapSeconds)
+    private static List<Fault> partitions(int size) {
+        return PartitionPattern.all(size).stream()
+                .map(pattern -> new Fault(
+                        "links cut: " + pattern,
+                        (cluster, leader) -> cluster.setPartitioned(pattern, leader, true),
+                        (cluster, leader) -> cluster.setPartitioned(pattern, leader, false)))
                 .toList();
     }
 
-    private static String formatSeconds(double seconds) {
-        return String.format(Locale.ROOT, "%.2f", seconds);
+    private void measure(BenchmarkCluster members, int valueBytes, List<Fault> faults) {
+        try (members) {
+            var cluster = new NamespaceBenchmarkCluster(members, valueBytes);
+            for (int round = 0; round < BenchmarkRun.intOption("rounds", 5); round++) {
+                for (Fault fault : faults) {
+                    samples.add(measure(members.isEtcd() ? "etcd" : "fabric", cluster, fault));
+                }
+            }
+        }
+    }
+
+    private Sample measure(String system, NamespaceBenchmarkCluster cluster, Fault fault) {
+        int leader = cluster.leader();
+        long injectedNanos = System.nanoTime();
+        fault.inject().accept(cluster, leader);
+        Await.sleep(Duration.ofSeconds(BenchmarkRun.intOption("seconds", 5)));
+        Await.until(system + " to accept writes despite the fault '" + fault.name() + "'", cluster::isSteady);
+        double faultPause = cluster.longestPauseSeconds(injectedNanos);
+
+        long repairedNanos = System.nanoTime();
+        fault.repair().accept(cluster, leader);
+        cluster.awaitConverged();
+        double recovery = (System.nanoTime() - repairedNanos) / 1e9;
+        double recoveryPause = cluster.longestPauseSeconds(repairedNanos);
+        BenchmarkRun.print(
+                "%s, %d members, %s: pause %.2f s; recovery took %.1f s with a pause of %.2f s",
+                system, cluster.size(), fault.name(), faultPause, recovery, recoveryPause);
+        return new Sample(
+                system, cluster.size(), fault.name(), faultPause, recoveryPause, recovery, run.sampleLoadAverage());
+    }
+
+    private void report() throws IOException {
+        var table = new MarkdownTable(
+                "system", "members", "fault", "pause in the fault, s", "pause in recovery, s", "recovery, s");
+        Map<List<Object>, List<Sample>> rows = samples.stream()
+                .collect(Collectors.groupingBy(
+                        sample -> List.of(sample.system(), sample.members(), sample.fault()),
+                        LinkedHashMap::new,
+                        Collectors.toList()));
+        rows.forEach((key, row) -> table.addRow(
+                key.get(0),
+                key.get(1),
+                key.get(2),
+                summarize(row, Sample::faultPauseSeconds),
+                summarize(row, Sample::recoveryPauseSeconds),
+                summarize(row, Sample::recoverySeconds)));
+        run.report(table, new BenchmarkResult(run.describeMachine(), samples));
+    }
+
+    private static String summarize(List<Sample> row, ToDoubleFunction<Sample> metric) {
+        List<Double> values = row.stream().map(metric::applyAsDouble).toList();
+        return format("median %.2f, worst %.2f", BenchmarkRun.median(values), BenchmarkRun.max(values));
     }
 }

@@ -18,14 +18,13 @@ final class WriteAvailabilityLogParser {
     private final Path file;
     private long position;
     private String partialLine = "";
-    private final List<List<Long>> ackTimes = new ArrayList<>();
+    private final List<Long> ackTimes = new ArrayList<>();
     private final List<MemberStatus> statuses = new ArrayList<>();
     private long highestTerm;
 
     WriteAvailabilityLogParser(Path file, int members) {
         this.file = file;
         for (int i = 0; i < members; i++) {
-            ackTimes.add(new ArrayList<>());
             statuses.add(MemberStatus.UNKNOWN);
         }
     }
@@ -52,11 +51,11 @@ final class WriteAvailabilityLogParser {
 
     private void parseLine(String line) {
         String[] fields = line.split(" ", -1);
-        int member = Integer.parseInt(fields[1]);
-        long nanos = Long.parseLong(fields[2]);
         if (fields[0].equals("a")) {
-            ackTimes.get(member).add(nanos);
+            ackTimes.add(Long.parseLong(fields[1]));
         } else {
+            int member = Integer.parseInt(fields[1]);
+            long nanos = Long.parseLong(fields[2]);
             long term = Long.parseLong(fields[5]);
             highestTerm = Math.max(highestTerm, term);
             int voters = Integer.parseInt(fields[6]);
@@ -79,18 +78,16 @@ final class WriteAvailabilityLogParser {
         return statuses.get(member);
     }
 
-    long lastAckNanos(int member) {
-        List<Long> times = ackTimes.get(member);
-        return times.isEmpty() ? 0 : times.get(times.size() - 1);
+    long lastAckNanos() {
+        return ackTimes.isEmpty() ? 0 : ackTimes.get(ackTimes.size() - 1);
     }
 
-    /** Returns a member's longest gap between acknowledged writes. Only gaps ending after {@code sinceNanos} count. */
-    double maxGapMillis(int member, long sinceNanos) {
-        List<Long> times = ackTimes.get(member);
-        long maxGap = 0;
-        for (int i = times.size() - 1; i > 0 && times.get(i) > sinceNanos; i--) {
-            maxGap = Math.max(maxGap, times.get(i) - times.get(i - 1));
+    /** Returns the longest gap between acknowledged writes that ends after {@code sinceNanos}, or is still open. */
+    long longestPauseNanos(long sinceNanos) {
+        long longest = System.nanoTime() - lastAckNanos();
+        for (int i = ackTimes.size() - 1; i > 0 && ackTimes.get(i) > sinceNanos; i--) {
+            longest = Math.max(longest, ackTimes.get(i) - ackTimes.get(i - 1));
         }
-        return maxGap / 1e6;
+        return longest;
     }
 }

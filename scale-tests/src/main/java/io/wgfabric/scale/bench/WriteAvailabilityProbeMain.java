@@ -27,13 +27,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures whether a Raft cluster keeps accepting writes. It writes 8 KiB 20 times per second, with a burst of 100
+ * Measures whether a Raft cluster keeps accepting writes. It writes a value 20 times per second, with a burst of 100
  * writes every two seconds. It uses one member until that member fails or does not respond for 500 ms, then sends
- * pending and later writes to the next one. Prints {@code a 0 NANOS} for each acknowledged write, and each member's
+ * pending and later writes to the next one. Prints {@code a NANOS} for each acknowledged write, and each member's
  * status, in the format that {@link WriteAvailabilityLogParser} parses.
  */
 public final class WriteAvailabilityProbeMain {
-    private static final int VALUE_BYTES = 8192;
     private static final long WRITE_INTERVAL_MILLIS = 50;
     private static final int BURST_SIZE = 100;
     private static final int TICKS_PER_BURST = 40;
@@ -58,29 +57,32 @@ public final class WriteAvailabilityProbeMain {
 
     private final List<MemberClient> members;
     private final PrintStream out;
-    private final byte[] value = new byte[VALUE_BYTES];
+    private final byte[] value;
     private final AtomicInteger current = new AtomicInteger();
     private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
     private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     private long ticks;
 
-    private WriteAvailabilityProbeMain(List<MemberClient> members, PrintStream out) {
+    private WriteAvailabilityProbeMain(List<MemberClient> members, int valueBytes, PrintStream out) {
+        this.value = new byte[valueBytes];
         this.members = members;
         this.out = out;
     }
 
-    /** Runs the probe until it is killed. The arguments are the member addresses, as URLs for etcd. */
+    /** Runs the probe until it is killed. The arguments are the value size and the member addresses, as URLs for etcd. */
     public static void main(String[] arguments) {
         List<MemberClient> members = new ArrayList<>();
         Map<Long, String> names = new ConcurrentHashMap<>();
-        for (String address : arguments) {
+        List<String> addresses = List.of(arguments).subList(1, arguments.length);
+        for (String address : addresses) {
             String name = BenchmarkMemberConfig.id(members.size());
             members.add(
                     address.startsWith("http")
-                            ? new EtcdMemberClient(new EtcdClient(address), name, names, arguments.length)
+                            ? new EtcdMemberClient(new EtcdClient(address), name, names, addresses.size())
                             : new FabricMemberClient(BenchmarkMemberConfig.parseAddress(address)));
         }
-        WriteAvailabilityProbeMain probe = new WriteAvailabilityProbeMain(members, System.out);
+        WriteAvailabilityProbeMain probe =
+                new WriteAvailabilityProbeMain(members, Integer.parseInt(arguments[0]), System.out);
         for (int i = 0; i < members.size(); i++) {
             int member = i;
             ScheduledExecutorService statusPoller = Executors.newSingleThreadScheduledExecutor();
@@ -125,7 +127,7 @@ public final class WriteAvailabilityProbeMain {
                 .orTimeout(ATTEMPT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .whenComplete((response, failure) -> {
                     if (failure == null) {
-                        out.println("a 0 " + System.nanoTime());
+                        out.println("a " + System.nanoTime());
                         permits.release();
                         return;
                     }

@@ -234,6 +234,13 @@ public final class NamespaceNetwork extends TestNetwork {
         host.sh("ip route del default; ip route add $1 dev eth0", gateway(port(host), true));
     }
 
+    /** Limits the rate at which a host receives. Excess packets queue for up to 100 ms, as before a slow line. */
+    public void limitDownlink(NamespaceTestHost host, int megabitsPerSecond) {
+        RouterPort port = port(host);
+        String script = "tc qdisc replace dev $1 root tbf rate $2mbit burst 64kb latency 100ms";
+        port.router().sh(script, port.name(), megabitsPerSecond);
+    }
+
     private synchronized RouterPort port(NamespaceTestHost host) {
         return Objects.requireNonNull(ports.get(host), "host belongs to a different network");
     }

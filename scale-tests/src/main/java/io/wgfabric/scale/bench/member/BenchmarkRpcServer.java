@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 public final class BenchmarkRpcServer {
     static final byte APPEND = 1;
     public static final byte STATUS = 2;
-    public static final byte ADD_VOTER = 3;
+    public static final byte ADMINISTER = 3;
     static final byte OK = 4;
     static final byte ERROR = 5;
 
@@ -28,7 +28,10 @@ public final class BenchmarkRpcServer {
          */
         String status();
 
-        CompletionStage<Void> addVoter(String member);
+        /** Runs {@code add MEMBER}, {@code remove MEMBER} or {@code snapshot}. */
+        default CompletionStage<Void> administer(String command) {
+            throw new UnsupportedOperationException("this member accepts only writes");
+        }
     }
 
     private final LogBackend backend;
@@ -72,10 +75,10 @@ public final class BenchmarkRpcServer {
             try {
                 switch (type) {
                     case APPEND -> respond(requestId, backend.append(body));
-                    case ADD_VOTER ->
+                    case ADMINISTER ->
                         respond(
                                 requestId,
-                                backend.addVoter(new String(body, UTF_8)).thenApply(done -> new byte[0]));
+                                backend.administer(new String(body, UTF_8)).thenApply(done -> new byte[0]));
                     default -> connection.send(OK, requestId, backend.status().getBytes(UTF_8));
                 }
             } catch (Exception e) {

@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.jgroups.Address;
@@ -143,12 +142,6 @@ public final class JGroupsRaftMemberMain {
             String id = leader == null ? "-" : Utils.extractRaftId(leader);
             return handle.raft().role().toLowerCase(Locale.ROOT) + " " + id + " " + handle.currentTerm() + " "
                     + handle.raft().members().size();
-        }
-
-        @Override
-        public CompletionStage<Void> addVoter(String member) {
-            return CompletableFuture.failedFuture(new UnsupportedOperationException(
-                    "addVoter is not supported: the jgroups-raft members are statically configured"));
         }
     }
 }

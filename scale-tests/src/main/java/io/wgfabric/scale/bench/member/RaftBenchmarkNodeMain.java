@@ -11,14 +11,18 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /** Runs one member of the replicated log for benchmarks, with mutual TLS and a counter as state machine. */
 public final class RaftBenchmarkNodeMain {
+    /** The system property that pads each snapshot with this many random bytes. */
+    public static final String STATE_BYTES_PROPERTY = "bench.stateBytes";
+
     private static final String CLUSTER = "bench";
     private static final Duration APPEND_TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration ADD_VOTER_TIMEOUT = Duration.ofSeconds(50);
+    private static final Duration VOTER_CHANGE_TIMEOUT = Duration.ofSeconds(50);
 
     private RaftBenchmarkNodeMain() {}
 
@@ -33,8 +37,12 @@ public final class RaftBenchmarkNodeMain {
 
         @Override
         public Supplier<byte[]> snapshot() {
-            byte[] state = encode(count);
-            return () -> state;
+            long value = count;
+            return () -> {
+                byte[] state = new byte[Long.BYTES + Integer.getInteger(STATE_BYTES_PROPERTY, 0)];
+                new SplittableRandom(value).nextBytes(state);
+                return ByteBuffer.wrap(state).putLong(value).array();
+            };
         }
 
         @Override
@@ -62,9 +70,10 @@ public final class RaftBenchmarkNodeMain {
         }
     }
 
-    /** Member 0 creates the cluster, and the others start as learners. */
+    /** Member 0 creates the cluster at its first start. The others start as learners, as it does after a wipe. */
     private static ReplicatedLog openLog(BenchmarkMemberConfig config) throws IOException {
-        if (config.index() == 0 && !StoppedRaftLog.exists(config.dataDirectory())) {
+        if (config.index() == 0
+                && config.keyDirectory().resolve("created").toFile().createNewFile()) {
             StoppedRaftLog.create(config.dataDirectory(), CLUSTER, config.id(), null);
         }
         return JGroupsReplicatedLog.builder(config.dataDirectory(), CLUSTER, config.id())
@@ -92,8 +101,13 @@ public final class RaftBenchmarkNodeMain {
         }
 
         @Override
-        public CompletionStage<Void> addVoter(String member) {
-            return log.addVoter(member, ADD_VOTER_TIMEOUT);
+        public CompletionStage<Void> administer(String command) {
+            String[] words = command.split(" ", -1);
+            return switch (words[0]) {
+                case "add" -> log.addVoter(words[1], VOTER_CHANGE_TIMEOUT);
+                case "remove" -> log.removeVoter(words[1], VOTER_CHANGE_TIMEOUT);
+                default -> log.snapshot();
+            };
         }
     }
 }
