@@ -23,10 +23,13 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
+import org.jgroups.Address;
 import org.jgroups.JChannel;
 import org.jgroups.Message;
 import org.jgroups.Receiver;
+import org.jgroups.fork.ForkChannel;
 import org.jgroups.protocols.DROP;
+import org.jgroups.protocols.FORK;
 import org.jgroups.protocols.UNICAST3;
 import org.jgroups.stack.Protocol;
 import org.junit.jupiter.api.AfterEach;
@@ -121,6 +124,52 @@ final class ApplicationChannelTest extends ClusterTestBase {
         channel("b").connect(channelName);
 
         awaitUntil(() -> cluster.member("b").replica().size() == 3);
+    }
+
+    @Test
+    void nothingIsSentToAFormerMemberOfTheChannel() throws Exception {
+        formOnChannels();
+        Address former = channel("c").getAddress();
+
+        channel("c").disconnect();
+        awaitUntil(() -> channel("a").getView().size() == 2);
+        List<Message> sent = new CopyOnWriteArrayList<>();
+        DROP recorder = channel("a").getProtocolStack().findProtocol(DROP.class);
+        recorder.addDownFilter(message -> former.equals(message.getDest()) && !sent.add(message));
+        awaitUntil(() -> !cluster.member("a").log().status().connected().contains("c"));
+        assertEquals(2, cluster.member("a").append("second"));
+
+        assertEquals(List.of(), sent);
+    }
+
+    @Test
+    void applicationKeepsItsOwnForkChannels() throws Exception {
+        for (String id : MEMBER_IDS) {
+            JChannel channel = newChannel(id);
+            channel.getProtocolStack().addProtocol(new FORK());
+            ChannelNetwork.of(channel);
+            channel.connect(channelName);
+        }
+        try (var sender = new ForkChannel(channel("a"), "own", "own");
+                var receiver = new ForkChannel(channel("b"), "own", "own")) {
+            receiver.setReceiver(channel("b").getReceiver()).connect(channelName);
+            cluster.formAndAppend();
+
+            sender.connect(channelName).send(receiver.getAddress(), "hello");
+
+            awaitUntil(() -> received.equals(List.of("b:hello")));
+            assertContains(
+                    assertThrows(IllegalArgumentException.class, () -> ChannelNetwork.of(sender)),
+                    "pass its main channel");
+        }
+    }
+
+    @Test
+    void addressMarkIsPrintable() throws Exception {
+        JChannel channel = newChannel("a");
+        ChannelNetwork.of(channel);
+
+        assertEquals("a(wgfabric=1)", channel.connect(channelName).getAddress().toString());
     }
 
     @Test

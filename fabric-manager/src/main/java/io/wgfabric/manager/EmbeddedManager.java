@@ -198,7 +198,11 @@ public final class EmbeddedManager implements AutoCloseable {
         return current.phase() == Phase.READY
                         && currentService != null
                         && currentService.context().fabric().log().status().leader() == null
-                ? new Status(Phase.NO_LEADER, "no leader elected; a majority of the members must be running")
+                ? new Status(
+                        Phase.NO_LEADER,
+                        replication
+                                .channelProblem()
+                                .orElse("no leader elected; a majority of the members must be running"))
                 : current;
     }
 
@@ -273,6 +277,10 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     private ManagerServer open(ManagerDependencies environment) throws IOException {
+        Optional<String> channelProblem = replication.channelProblem();
+        if (channelProblem.isPresent()) {
+            throw new IOException(channelProblem.get());
+        }
         if (ManagerServer.exists(dataDirectory)) {
             return ManagerServer.run(dataDirectory, settings, otherMembers(), environment);
         }
@@ -438,12 +446,14 @@ public final class EmbeddedManager implements AutoCloseable {
         /**
          * Replicates through the application's JGroups channel, such as that of an embedded Infinispan, instead of a
          * TCP port of its own. Call this on all members, before the channel connects. The application connects and
-         * closes the channel as before.
+         * closes the channel as before. The manager starts only once the channel is connected, and should be closed
+         * before it, so that it can hand over leadership.
          *
          * <p>The channel's other members receive no messages, and need no change. Managers authenticate and encrypt
          * their traffic with their own certificates, so the channel need not be secure.
          *
-         * @throws IllegalArgumentException if the channel has been connected, or its stack lacks {@code UNICAST3}
+         * @throws IllegalArgumentException if the channel is closed, was connected before the first call of this method,
+         *     is a {@code ForkChannel}, or lacks {@code UNICAST3}
          */
         public Builder channel(JChannel applicationChannel) {
             replication = ReplicatedLogFactory.onChannel(applicationChannel);

@@ -9,15 +9,18 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
+import org.jgroups.Event;
 import org.jgroups.JChannel;
 import org.jgroups.Message;
 import org.jgroups.View;
+import org.jgroups.fork.ForkChannel;
 import org.jgroups.protocols.FORK;
 import org.jgroups.protocols.ReliableUnicast;
 import org.jgroups.protocols.UNICAST3;
@@ -25,6 +28,7 @@ import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
 import org.jgroups.util.ExtendedUUID;
 import org.jgroups.util.MessageBatch;
+import org.jgroups.util.Util;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +41,8 @@ import org.jspecify.annotations.Nullable;
 public final class ChannelNetwork implements MemberNetwork {
     /** The name of the fork stack, and the key that marks an address. */
     private static final String NAME = "wgfabric";
+
+    private static final String CLOSED = "the JChannel is closed; create a new channel, and start a new manager on it";
 
     // A message consists of one of these types, a connection ID and the payload.
     private static final byte OPEN = 0;
@@ -59,17 +65,25 @@ public final class ChannelNetwork implements MemberNetwork {
      * Prepares a channel, or returns the network of one that is already prepared. Adds {@code FORK} to the stack if it
      * is missing. The application remains responsible for connecting and closing the channel.
      *
-     * @throws IllegalArgumentException if the channel has been connected, or its stack has no reliable unicast
+     * @throws IllegalArgumentException if the channel has been connected or closed, is a {@link ForkChannel}, or has no
+     *     reliable unicast
      */
     public static synchronized ChannelNetwork of(JChannel channel) {
+        if (channel instanceof ForkChannel) {
+            throw new IllegalArgumentException(
+                    "the JChannel is a ForkChannel; pass its main channel instead, before that connects");
+        }
+        if (channel.isClosed()) {
+            throw new IllegalArgumentException(CLOSED);
+        }
         ProtocolStack stack = channel.getProtocolStack();
         FORK fork = stack.findProtocol(FORK.class);
         Protocol existing = fork == null ? null : fork.get(NAME);
         if (existing != null) {
             return ((ForkEndpoint) existing.getUpProtocol()).network();
         }
-        if (channel.isClosed() || channel.getAddress() != null) {
-            throw new IllegalArgumentException("the JChannel is already connected or closed; pass it to the manager"
+        if (channel.getAddress() != null) {
+            throw new IllegalArgumentException("the JChannel is already connected; pass it to the manager"
                     + " first, and then connect it or start the cache manager that uses it");
         }
         if (stack.getProtocols().stream()
@@ -87,8 +101,21 @@ public final class ChannelNetwork implements MemberNetwork {
         } catch (Exception e) {
             throw new IllegalArgumentException("cannot add a fork stack to the JChannel: " + e.getMessage(), e);
         }
-        channel.addAddressGenerator(() -> ExtendedUUID.randomUUID().put(NAME, new byte[] {1}));
+        // The value is text because JGroups prints it wherever it prints the address, including in thread names.
+        channel.addAddressGenerator(() -> ExtendedUUID.randomUUID().put(NAME, Util.stringToBytes("1")));
         return network;
+    }
+
+    /** Returns why the channel cannot carry messages now and what to do about it, or empty if it can. */
+    public Optional<String> problem() {
+        if (channel.isConnected()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                channel.isClosed()
+                        ? CLOSED
+                        : "the JChannel is not connected; connect it, or start the cache manager that uses it"
+                                + " (Infinispan uses it only if the cache manager is created from a ConfigurationBuilderHolder)");
     }
 
     @Override
@@ -137,9 +164,14 @@ public final class ChannelNetwork implements MemberNetwork {
                 }));
     }
 
-    /** Bypasses flow control, so that a paused manager cannot use up the credits of the application's messages. */
+    /**
+     * Sends a message if the peer is in the view. JGroups would retransmit one to a former member for a minute, and its
+     * attempts to connect would delay the application's messages. Bypasses flow control, so that a paused manager cannot
+     * use up the application's credits.
+     */
     private void send(ConnectionKey key, byte type, ByteBuffer payload) {
-        if (channel.isConnected()) {
+        View view = channel.getView();
+        if (view != null && view.containsMember(key.peer())) {
             byte[] bytes = ByteBuffer.allocate(HEADER_BYTES + payload.remaining())
                     .put(type)
                     .putLong(key.id())
@@ -162,8 +194,7 @@ public final class ChannelNetwork implements MemberNetwork {
         if (socket != null && type == DATA) {
             socket.receive(Arrays.copyOfRange(message.getArray(), offset + HEADER_BYTES, offset + message.getLength()));
         } else if (socket != null && type == CLOSE) {
-            sockets.remove(key);
-            socket.receiveEnd();
+            end(key);
         } else if (socket == null && type == OPEN && currentAcceptor != null) {
             currentAcceptor.accept(open(key));
         } else if (socket == null && type != CLOSE) {
@@ -171,10 +202,29 @@ public final class ChannelNetwork implements MemberNetwork {
         }
     }
 
+    private void end(ConnectionKey key) {
+        ChannelSocket socket = sockets.remove(key);
+        if (socket != null) {
+            socket.receiveEnd();
+        }
+    }
+
     /** The only protocol of the fork stack. */
     private final class ForkEndpoint extends Protocol {
         ChannelNetwork network() {
             return ChannelNetwork.this;
+        }
+
+        /** Ends the connections to members that have left, so that a restarted one need not wait for a timeout. */
+        @Override
+        public @Nullable Object up(Event event) {
+            if (event.getType() == Event.VIEW_CHANGE) {
+                View view = event.getArg();
+                sockets.keySet().stream()
+                        .filter(key -> !view.containsMember(key.peer()))
+                        .forEach(ChannelNetwork.this::end);
+            }
+            return null;
         }
 
         @Override

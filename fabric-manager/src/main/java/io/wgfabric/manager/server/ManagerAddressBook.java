@@ -25,6 +25,7 @@ final class ManagerAddressBook {
     private final NodeId self;
     private final Map<String, String> names = new ConcurrentHashMap<>();
     private volatile ManagerAddresses known;
+    private volatile boolean sharedChannel;
 
     ManagerAddressBook(NodeId self) {
         this(self, ManagerAddresses.NONE);
@@ -53,6 +54,11 @@ final class ManagerAddressBook {
         known = allConnected ? fromState : fromState.merge(known);
     }
 
+    /** Sets whether managers replicate through an application's channel instead of their replication addresses. */
+    void setSharedChannel(boolean shared) {
+        sharedChannel = shared;
+    }
+
     ManagerAddresses knownAddresses() {
         return known;
     }
@@ -78,8 +84,13 @@ final class ManagerAddressBook {
             return "waiting for a majority of the managers to respond";
         }
         String managers = missing.isEmpty() ? "the other managers" : missing;
+        String waiting = "waiting for a majority of the managers: trying to reach " + managers;
+        if (sharedChannel) {
+            return waiting + " through the application's JChannel; start them, and check that all managers' channels"
+                    + " are connected to the same JGroups cluster";
+        }
         String addresses = String.join(", ", new TreeSet<>(known.replication()));
-        return "waiting for a majority of the managers: trying to reach " + managers + " at " + addresses
+        return waiting + " at " + addresses
                 + "; start them, or pass their new addresses with 'fabric server run --manager HOST'";
     }
 }

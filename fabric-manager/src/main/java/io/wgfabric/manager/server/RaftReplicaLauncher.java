@@ -58,6 +58,7 @@ final class RaftReplicaLauncher {
                 new CertificateNodeIdResolver(cluster, credentials::trustBundle),
                 authorizer::isAllowed,
                 authorizer::isAllowedSource);
+        addressBook.setSharedChannel(!environment.logFactory().usesReplicationPort());
         FabricStateReplica fabric = FabricStateReplica.open(
                 environment.logFactory().open(config), environment.clock(), environment.featureLevel());
         clock.set(fabric.clock());

@@ -58,6 +58,11 @@ public interface ReplicatedLogFactory {
         return true;
     }
 
+    /** Returns why the application's channel cannot carry messages now and what to do about it, if that is so. */
+    default Optional<String> channelProblem() {
+        return Optional.empty();
+    }
+
     /** Opens a log that replicates over TCP. */
     static ReplicatedLog overTcp(LogConfig config) {
         return builder(config).build();
@@ -84,6 +89,11 @@ public interface ReplicatedLogFactory {
             @Override
             public boolean usesReplicationPort() {
                 return false;
+            }
+
+            @Override
+            public Optional<String> channelProblem() {
+                return network.problem();
             }
         };
     }
