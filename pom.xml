@@ -91,6 +91,10 @@
     <go.version>1.26.8</go.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <httpcore.version>5.4.4</httpcore.version>
+    <!-- Must use the same minor version of JGroups as this project. -->
+    <infinispan.version>16.3.1</infinispan.version>
+    <!-- Only javac reads these annotations, so their version need not match. -->
+    <infinispan-annotations.version>16.0.15</infinispan-annotations.version>
     <jackson.version>3.2.4</jackson.version>
     <jackson2.version>2.22.4</jackson2.version>
     <javalin.version>7.2.3</javalin.version>

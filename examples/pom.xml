@@ -10,7 +10,7 @@
   </parent>
 
   <artifactId>examples</artifactId>
-  <description>Example application that embeds the library: a store for edge devices, on Spring Boot and on Javalin.</description>
+  <description>Example application that embeds the library: a store for edge devices, on Spring Boot, on Javalin and next to Infinispan.</description>
 
   <properties>
     <!-- Spring needs commons-logging, which is banned in the library modules. -->
@@ -22,6 +22,18 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-webmvc</artifactId>
       <version>${spring-boot.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.infinispan</groupId>
+      <artifactId>infinispan-core</artifactId>
+      <version>${infinispan.version}</version>
+    </dependency>
+    <!-- Without it, javac warns about the annotations in Infinispan's classes. -->
+    <dependency>
+      <groupId>org.infinispan</groupId>
+      <artifactId>infinispan-component-annotations</artifactId>
+      <version>${infinispan-annotations.version}</version>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>

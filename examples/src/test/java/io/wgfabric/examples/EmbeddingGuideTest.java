@@ -89,7 +89,7 @@ class EmbeddingGuideTest {
         return findAll(Pattern.compile("(?s)```" + language + "\n(.*?)```"), read(document));
     }
 
-    private static List<String> findAll(Pattern pattern, String text) {
+    static List<String> findAll(Pattern pattern, String text) {
         return pattern.matcher(text).results().map(match -> match.group(1)).toList();
     }
 
@@ -177,7 +177,7 @@ class EmbeddingGuideTest {
         return result.out();
     }
 
-    private static String stripIndentation(String code) {
+    static String stripIndentation(String code) {
         return code.lines().map(String::strip).collect(Collectors.joining("\n", "\n", "\n"));
     }
 
