@@ -488,8 +488,10 @@ public final class EmbeddedManager implements AutoCloseable {
          * Starts the manager on a background thread and returns immediately.
          *
          * @throws IllegalArgumentException if the local member cannot be determined, or a port is out of range
+         * @throws IllegalStateException if the application runs on the module path without the required JVM options
          */
         public EmbeddedManager start() {
+            ModulePathChecker.requireOpenPackages();
             List<HostPort> matches = members.stream()
                     .filter(member -> self == null ? members.size() == 1 || isLocal(member) : member.equals(self))
                     .toList();
