@@ -14,6 +14,9 @@ import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.contract.ReplicatedLogTestCluster.Member;
 import io.wgfabric.jgroups.transport.ChannelNetwork;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -81,11 +84,37 @@ final class ApplicationChannelTest extends ClusterTestBase {
 
     private Member formOnChannels() throws Exception {
         for (String id : MEMBER_IDS) {
-            JChannel channel = newChannel(id);
-            ChannelNetwork.of(channel);
-            channel.connect(channelName);
+            joinChannel(id);
         }
         return cluster.formAndAppend();
+    }
+
+    private ChannelNetwork joinChannel(String id) throws Exception {
+        ChannelNetwork network = ChannelNetwork.of(newChannel(id));
+        channel(id).connect(channelName);
+        return network;
+    }
+
+    private static Socket connectToFirstMember(ChannelNetwork network) throws IOException {
+        return network.connect(network.memberAddresses().get(0), 0);
+    }
+
+    @Test
+    void memberWithManyPendingHandshakesDoesNotDisplaceThoseOfOthers() throws Exception {
+        joinChannel("a");
+        cluster.start("a");
+        ChannelNetwork polite = joinChannel("x");
+        ChannelNetwork greedy = joinChannel("y");
+        Socket oldest = connectToFirstMember(polite);
+
+        Socket displaced = connectToFirstMember(greedy);
+        for (int i = 0; i < 40; i++) {
+            connectToFirstMember(greedy);
+        }
+
+        assertEquals(-1, displaced.getInputStream().read());
+        oldest.setSoTimeout(1);
+        assertThrows(SocketTimeoutException.class, () -> oldest.getInputStream().read());
     }
 
     @Test

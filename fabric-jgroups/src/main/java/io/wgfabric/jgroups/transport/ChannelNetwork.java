@@ -157,7 +157,7 @@ public final class ChannelNetwork implements MemberNetwork {
     private ChannelSocket open(ConnectionKey key) {
         return sockets.computeIfAbsent(
                 key,
-                unused -> new ChannelSocket(payload -> send(key, DATA, payload), () -> {
+                unused -> new ChannelSocket(new ChannelAddress(key.peer()), payload -> send(key, DATA, payload), () -> {
                     if (sockets.remove(key) != null) {
                         send(key, CLOSE, ByteBuffer.allocate(0));
                     }

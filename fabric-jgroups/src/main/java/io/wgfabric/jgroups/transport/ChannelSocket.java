@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.net.Socket;
+import java.net.SocketAddress;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
@@ -24,6 +25,7 @@ final class ChannelSocket extends Socket {
 
     private static final ByteBuffer END = ByteBuffer.allocate(0);
 
+    private final SocketAddress peer;
     private final Consumer<ByteBuffer> sender;
     private final Runnable onClose;
     private final BlockingQueue<ByteBuffer> received = new LinkedBlockingQueue<>();
@@ -32,7 +34,8 @@ final class ChannelSocket extends Socket {
     private volatile int timeoutMillis;
     private volatile boolean closed;
 
-    ChannelSocket(Consumer<ByteBuffer> sender, Runnable onClose) {
+    ChannelSocket(SocketAddress peer, Consumer<ByteBuffer> sender, Runnable onClose) {
+        this.peer = peer;
         this.sender = sender;
         this.onClose = onClose;
     }
@@ -126,6 +129,11 @@ final class ChannelSocket extends Socket {
     @SuppressWarnings("UnsynchronizedOverridesSynchronized")
     public int getSoTimeout() {
         return timeoutMillis;
+    }
+
+    @Override
+    public SocketAddress getRemoteSocketAddress() {
+        return peer;
     }
 
     @Override
