@@ -15,7 +15,10 @@ final class DiskFaultScenarios {
     private static final long MIN_WRITES_DURING_FAULT = 20;
 
     private static final Pattern DISK_FULL_MESSAGE = haltMessage("No space left on device");
-    private static final Pattern READ_ONLY_MESSAGE = haltMessage("Read-only file system|Input/output error");
+
+    /** {@link java.io.FileDescriptor#sync} reports every error as "sync failed". */
+    private static final Pattern READ_ONLY_MESSAGE =
+            haltMessage("Read-only file system|Input/output error|sync failed");
 
     private static Pattern haltMessage(String cause) {
         return Pattern.compile("fabric: this manager stopped: .*(" + cause + ").*check the disk.*fabric server run");
