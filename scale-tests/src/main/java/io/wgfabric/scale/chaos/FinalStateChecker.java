@@ -104,18 +104,22 @@ final class FinalStateChecker {
             revisions.clear();
             List<FabricNode> members = cluster.members();
             for (FabricNode host : members) {
-                cluster.fabric.restClient().get(host, "/v1/status?exact=true").ifPresent(status -> {
-                    long revision = status.path("revision").asLong(0);
-                    recorder.recordDigest(host.name(), status);
-                    revisions.put(host.name(), revision);
-                });
+                // The manager hashes its whole state, which is large after a long run. A retry would only add load.
+                cluster.fabric
+                        .restClient()
+                        .get(host, "/v1/status?exact=true", TIMEOUT)
+                        .ifPresent(status -> {
+                            long revision = status.path("revision").asLong(0);
+                            recorder.recordDigest(host.name(), status);
+                            revisions.put(host.name(), revision);
+                        });
             }
             if (revisions.size() == members.size() && new HashSet<>(revisions.values()).size() == 1) {
                 return;
             }
             LockSupport.parkNanos(POLL_NANOS);
         }
-        recorder.recordViolation("managers did not converge on one revision: " + revisions);
+        recorder.recordViolation("managers did not converge on one revision; those that responded report " + revisions);
     }
 
     /** Fetches all items of a REST collection, keyed by ID. The read is confirmed by a quorum. */

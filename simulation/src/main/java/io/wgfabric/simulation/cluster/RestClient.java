@@ -89,19 +89,29 @@ public final class RestClient {
 
     /** Sends one JSON request to one manager, without retries. All requests except joins use the admin credential. */
     public Response send(FabricNode manager, String method, String path, String idempotencyKey, @Nullable Object body) {
+        return send(manager, method, path, idempotencyKey, body, TIMEOUT);
+    }
+
+    private Response send(
+            FabricNode manager,
+            String method,
+            String path,
+            String idempotencyKey,
+            @Nullable Object body,
+            Duration timeout) {
         long id = requestIds.incrementAndGet();
         String json = body == null ? null : Json.mapper().writeValueAsString(body);
         CompletableFuture<Response> future = new CompletableFuture<>();
         pending.put(id, future);
         boolean asOperator = !path.equals("/v1/join");
         Request request = new Request(
-                id, manager.apiAddress(), method, path, idempotencyKey, json, asOperator, TIMEOUT.toMillis());
+                id, manager.apiAddress(), method, path, idempotencyKey, json, asOperator, timeout.toMillis());
         out.println(Json.mapper().writeValueAsString(request));
         if (out.checkError()) {
             throw new TestClusterException("REST proxy on " + machine + " has exited");
         }
         Response timeoutResponse = new Response(id, Completion.NO_ANSWER, 0, "timed out waiting for the REST proxy");
-        long waitMillis = TIMEOUT.toMillis() + GRACE_MILLIS;
+        long waitMillis = timeout.toMillis() + GRACE_MILLIS;
         Response response = future.completeOnTimeout(timeoutResponse, waitMillis, TimeUnit.MILLISECONDS)
                 .join();
         pending.remove(id);
@@ -110,9 +120,14 @@ public final class RestClient {
 
     /** Returns the body of a GET response from one manager. Empty unless the status is 200. */
     public Optional<JsonNode> get(FabricNode manager, String path) {
+        return get(manager, path, TIMEOUT);
+    }
+
+    /** Like {@link #get(FabricNode, String)}, for a request that takes the manager longer than usual. */
+    public Optional<JsonNode> get(FabricNode manager, String path, Duration timeout) {
         return Optional.of(manager)
                 .filter(node -> node.local().isActive())
-                .map(node -> send(node, "GET", path, "-", null))
+                .map(node -> send(node, "GET", path, "-", null, timeout))
                 .filter(response -> response.status() == 200)
                 .map(response -> parseJson(response.body()));
     }
