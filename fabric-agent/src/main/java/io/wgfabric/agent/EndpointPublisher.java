@@ -179,7 +179,6 @@ final class EndpointPublisher {
                 client.call("PUT", "/v1/nodes/" + identity.node() + "/ipv6", request, Void.class);
                 ipv6Confirmed = enabled;
             } catch (ControlPlaneException e) {
-                // Older managers do not support this request.
                 LOGGER.log(Level.DEBUG, "Failed to report the IPv6 state of this node: {0}", e.getMessage());
             }
         }

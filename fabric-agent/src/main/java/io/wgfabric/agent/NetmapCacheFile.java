@@ -47,7 +47,8 @@ public final class NetmapCacheFile {
         }
         int end = text.indexOf('\n');
         if (end < 0) {
-            return Optional.of(SignedNetmap.of(text));
+            // The file is truncated. Verification rejects an empty netmap.
+            return Optional.of(SignedNetmap.of(""));
         }
         String completeLines = text.substring(end + 1, text.lastIndexOf('\n') + 1);
         return Optional.of(
@@ -97,13 +98,11 @@ public final class NetmapCacheFile {
         if (validLength == 0) {
             throw new IOException("cannot save an incremental netmap update: no full netmap is stored on disk yet");
         }
-        // Rewrite the preceding newline, because files from older versions do not end with one.
-        ByteBuffer bytes = ByteBuffer.wrap(("\n" + line + "\n").getBytes(StandardCharsets.UTF_8));
-        long position = validLength - 1;
+        ByteBuffer bytes = ByteBuffer.wrap((line + "\n").getBytes(StandardCharsets.UTF_8));
         try (FileChannel file = FileChannel.open(
                 directory.resolve(NodeDataFileName.NETMAP), StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
             file.truncate(validLength);
-            file.position(position);
+            file.position(validLength);
             while (bytes.hasRemaining()) {
                 file.write(bytes);
             }
@@ -112,7 +111,7 @@ public final class NetmapCacheFile {
             throw new IOException(
                     "cannot write " + directory.resolve(NodeDataFileName.NETMAP) + ": " + e.getMessage(), e);
         }
-        validLength = position + bytes.limit();
+        validLength += bytes.limit();
     }
 
     /** Caches the netmap that was verified during the join. An agent in this process then need not verify it again. */

@@ -9,11 +9,9 @@ import io.wgfabric.agent.heartbeat.ReconcileStatus;
 import io.wgfabric.agent.metrics.PeerStatusSampler;
 import io.wgfabric.agent.routing.SubnetReachabilityChecker;
 import io.wgfabric.agent.system.SchedulingDelay;
-import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.TunnelPath;
 import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.netmap.Netmap;
@@ -67,6 +65,9 @@ final class StatusReporter {
     /** The most peers that a node without a relay pings to learn whether it is isolated. */
     private static final int MAX_ISOLATION_PINGS = 8;
 
+    private static final String UPGRADE_REQUIRED =
+            "its agent is too old to enforce the cluster's configuration, and denies inbound connections; upgrade it";
+
     private final NodeId node;
     private final Supplier<String> backend;
     private final ControlPlaneClient client;
@@ -94,14 +95,8 @@ final class StatusReporter {
 
     private final IdleHeartbeatSuppressor suppressor = new IdleHeartbeatSuppressor();
 
-    /** Whether heartbeats include per-peer reports. Cleared if an older manager rejects them as invalid. */
-    private boolean reportPeers = true;
-
     private HeartbeatResponse.@Nullable MonitoringAssignment duty;
 
-    private boolean reportExitSubnets;
-    private boolean reportHealth;
-    private boolean reportDeclinedRoutes;
     private boolean warnedUnreachable;
     private boolean heartbeatScheduled;
 
@@ -230,8 +225,8 @@ final class StatusReporter {
     private void runHeartbeat(boolean periodic) throws IOException {
         health.update(paths.lacksRelay(), status.stats().reports());
         // On a starved host, tunnel reports wait for the next heartbeat that is needed anyway.
-        boolean pairsReported =
-                !reportPeers || SchedulingDelay.PROCESS.isStarved() || sampler.hasReported(reportablePairs(status));
+        boolean pairsReported = SchedulingDelay.PROCESS.isStarved()
+                || sampler.hasReported(status.stats().reports());
         Netmap netmap = receiver.netmap();
         int clusterSize = netmap == null ? 0 : netmap.members().size();
         boolean skip = periodic
@@ -283,7 +278,6 @@ final class StatusReporter {
             if (e.is(ApiProblemType.CERTIFICATE_EXPIRED)) {
                 renewer.markExpired();
             }
-            reportPeers &= !e.is(Reason.INVALID);
         } catch (RuntimeException | IOException e) {
             LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
         }
@@ -325,7 +319,7 @@ final class StatusReporter {
                     suppressor.count() / SECONDARY_ROTATION_PERIOD, heartbeatPath(), heartbeat, RESPONSE_TIMEOUT);
         }
         suppressor.recordSent();
-        String path = idleStatus == null ? heartbeatPath() : heartbeatPath() + "&rest=true&quiet=true&idleProbes=true";
+        String path = idleStatus == null ? heartbeatPath() : heartbeatPath() + "&idle=true";
         String body = target.call("POST", path, heartbeat, String.class, RESPONSE_TIMEOUT);
         lastContact = clock.instant();
         if (warnedUnreachable) {
@@ -333,10 +327,8 @@ final class StatusReporter {
         }
         warnedUnreachable = false;
         HeartbeatResponse response = handleResponse(client.managers().get(0), body);
-        if (response != null && Boolean.TRUE.equals(response.rest()) && idleStatus != null) {
-            boolean quiet = Boolean.TRUE.equals(response.quiet())
-                    && status.stats().reports().isEmpty();
-            suppressor.enterIdle(stream, idleStatus, quiet);
+        if (Boolean.TRUE.equals(response.idle()) && idleStatus != null) {
+            suppressor.enterIdle(stream, idleStatus, status.stats().reports().isEmpty());
         }
         if (receiver.currentStream() != 0 && client.canStreamLeaveOverlay()) {
             // A stream through the overlay would keep the tunnel to its manager from going idle.
@@ -358,19 +350,10 @@ final class StatusReporter {
         return buildHeartbeat(status, null, null);
     }
 
-    private List<TunnelStatus> reportablePairs(ReconcileStatus current) {
-        List<TunnelStatus> pairs = current.stats().reports();
-        return reportHealth
-                ? pairs
-                : pairs.stream()
-                        .filter(pair -> pair.path() != TunnelPath.RELAYED)
-                        .toList();
-    }
-
     private Heartbeat buildHeartbeat() {
         ReconcileStatus current = status;
         return buildHeartbeat(
-                current, current.stats().traffic(), reportPeers ? sampler.next(reportablePairs(current)) : null);
+                current, current.stats().traffic(), sampler.next(current.stats().reports()));
     }
 
     private Heartbeat buildHeartbeat(
@@ -398,14 +381,14 @@ final class StatusReporter {
                         ? null
                         : new Heartbeat.ForwardingReport(
                                 SubnetReachabilityChecker.unreachable(duty.networks()), gateway.report()),
-                reportExitSubnets
-                        ? filter.exitSubnets().stream()
+                filter.exitSubnets().isEmpty()
+                        ? null
+                        : filter.exitSubnets().stream()
                                 .limit(Heartbeat.MAX_EXIT_SUBNETS)
-                                .toList()
-                        : null,
+                                .toList(),
                 null,
-                reportHealth ? health.failure() : null,
-                reportDeclinedRoutes && !filter.declinedRoutes().isEmpty() ? filter.declinedRoutes() : null);
+                verified != null && verified.netmap().requiresUpgrade() ? UPGRADE_REQUIRED : health.failure(),
+                filter.declinedRoutes().isEmpty() ? null : filter.declinedRoutes());
     }
 
     private void scheduleHeartbeat(Duration delay) {
@@ -430,17 +413,10 @@ final class StatusReporter {
         }
     }
 
-    /** Processes a heartbeat response, which older managers leave empty. Returns it, or null if it is empty. */
-    private @Nullable HeartbeatResponse handleResponse(String manager, String body) {
-        if (body.isBlank()) {
-            return null;
-        }
+    private HeartbeatResponse handleResponse(String manager, String body) {
         HeartbeatResponse response =
-                JsonRecordCodec.readResponse(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
+                JsonRecordCodec.readTolerant(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
         duty = response.duty();
-        reportHealth = Boolean.TRUE.equals(response.reportHealth());
-        reportExitSubnets = Boolean.TRUE.equals(response.reportExitSubnets());
-        reportDeclinedRoutes = Boolean.TRUE.equals(response.reportDeclinedRoutes());
         gateway.setDialTargets(duty == null ? List.of() : duty.calls());
         endpoints.onObserved(manager, response.seen());
         if (paths.isOnDemand()) {

@@ -88,6 +88,7 @@ class ChangedPeerTrackerTest {
                 null,
                 rules,
                 null,
+                null,
                 null);
         PeerSubset subset = scope.next(netmap, self, Set.of(unstable), true, now);
         scope.markConverged(netmap);

@@ -169,7 +169,7 @@ class NetmapDeltaPersistenceTest {
         }
         for (int length = 0; length <= contents.length; length++) {
             Files.write(file(), Arrays.copyOf(contents, length));
-            if (length < base.length()) {
+            if (length <= base.length()) {
                 // The first line is written atomically, so a crash cannot produce this state.
                 assertThrows(CryptoException.class, this::restored);
                 continue;
@@ -177,7 +177,7 @@ class NetmapDeltaPersistenceTest {
             VerifiedNetmapStore restarted = restored();
             long expected = Math.max(1, lineEnds[length]);
             assertEquals(expected, currentRevision(restarted), "file truncated to " + length + " bytes");
-            boolean atBoundary = length == base.length() || contents[length - 1] == '\n' || length % 50 == 0;
+            boolean atBoundary = contents[length - 1] == '\n' || length % 50 == 0;
             if (atBoundary && restarted.latestVersion().equals(version(expected))) {
                 restarted.acceptDelta(delta(expected, 9));
                 assertEquals(9, currentRevision(restored()), "delta appended after truncation to " + length + " bytes");
@@ -223,14 +223,6 @@ class NetmapDeltaPersistenceTest {
         restarted.accept(full(4));
         restarted.acceptDelta(delta(4, 5));
         assertEquals(5, currentRevision(restored()));
-    }
-
-    @Test
-    void appendsDeltasToLegacyNetmapFile() throws IOException {
-        Files.writeString(file(), full(1));
-        VerifiedNetmapStore netmapStore = restored();
-        netmapStore.acceptDelta(delta(1, 2));
-        assertEquals(2, currentRevision(restored()));
     }
 
     @Test

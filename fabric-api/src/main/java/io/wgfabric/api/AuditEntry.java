@@ -1,11 +1,11 @@
 package io.wgfabric.api;
 
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.security.Actor;
 import java.time.Instant;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An entry of the hash-chained audit log. It records who submitted a command, when, and with what outcome.
@@ -18,9 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param action the command name, such as {@code create-token}
  * @param subject the object of the command, such as a node or token ID
  * @param outcome {@code accepted}, or the last segment of the rejection's problem type, such as {@code name-taken}
- * @param detail a human-readable line; never contains a secret
- * @param manager the Raft member ID of the manager that proposed the command, verified by the leader; null below
- *     feature level 4
+ * @param message what the command did or why it was rejected; never contains a secret
+ * @param manager the Raft member ID of the manager that proposed the command
  * @param hash the SHA-256 of the previous entry's hash and this entry's other fields
  */
 public record AuditEntry(
@@ -32,6 +31,11 @@ public record AuditEntry(
         String action,
         String subject,
         String outcome,
-        String detail,
-        @Nullable String manager,
-        Bytes hash) {}
+        Message message,
+        String manager,
+        Bytes hash) {
+    /** Returns the message as text. */
+    public String detail() {
+        return message.toString();
+    }
+}

@@ -11,7 +11,6 @@ import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.SigningKeyType;
@@ -19,7 +18,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +29,11 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Command {
 
-    /** Returns the minimum feature level (cluster protocol version) needed for this command's arguments. */
-    default int contentFeatureLevel() {
+    /**
+     * Returns the lowest feature level at which every manager understands this command with these arguments. A cluster
+     * below that level rejects the command, because a manager halts on a command that it cannot read.
+     */
+    default int requiredFeatureLevel() {
         return 1;
     }
 
@@ -77,11 +78,6 @@ public sealed interface Command {
         /** Creates a command that quarantines a node until it is released. */
         public QuarantineNode(NodeId node, String reason) {
             this(node, reason, null);
-        }
-
-        @Override
-        public int contentFeatureLevel() {
-            return period == null ? 1 : 2;
         }
     }
 
@@ -224,11 +220,6 @@ public sealed interface Command {
         public ApproveRoutes(NodeId node, List<Prefix> networks) {
             this(node, networks, null);
         }
-
-        @Override
-        public int contentFeatureLevel() {
-            return sameSite == null ? 1 : 7;
-        }
     }
 
     /**
@@ -295,14 +286,6 @@ public sealed interface Command {
         public SetPolicy(@Nullable AccessPolicy policy) {
             this(policy, null);
         }
-
-        @Override
-        public int contentFeatureLevel() {
-            if (mergeTenants != null) {
-                return 11;
-            }
-            return policy != null && policy.selectors().anyMatch(PolicySelector.parse("role:device")::equals) ? 7 : 1;
-        }
     }
 
     /**
@@ -317,16 +300,6 @@ public sealed interface Command {
             add = List.copyOf(add);
             remove = List.copyOf(remove);
         }
-
-        @Override
-        public int contentFeatureLevel() {
-            boolean onlyNodeNames = Stream.concat(add.stream().map(DnsRecord::name), remove.stream())
-                    .allMatch(name -> name.asNodeName().isPresent());
-            boolean onlyHosts = add.stream()
-                    .map(DnsRecord::type)
-                    .noneMatch(type -> type == DnsRecord.Type.SRV || type == DnsRecord.Type.TXT);
-            return onlyNodeNames && onlyHosts ? 1 : 14;
-        }
     }
 
     /** Sets the upstream DNS servers of a private domain. An empty server list removes the domain. */
@@ -340,17 +313,7 @@ public sealed interface Command {
      * Sets the OpenID Connect provider through which users sign in. Null disables sign-in and ends all sessions. A
      * confidential client keeps its stored secret, and is rejected if it has none; set one through the REST API.
      */
-    record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {
-        @Override
-        public int contentFeatureLevel() {
-            return provider == null
-                            || (provider.ca() == null
-                                    && provider.clientAuthMethod() == null
-                                    && provider.authorizationParameters() == null)
-                    ? 1
-                    : 13;
-        }
-    }
+    record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {}
 
     /** A command that only the cluster itself submits. Applications must not create or implement these. */
     non-sealed interface Internal extends Command {}

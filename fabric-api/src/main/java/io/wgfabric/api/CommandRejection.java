@@ -1,11 +1,22 @@
 package io.wgfabric.api;
 
+import io.wgfabric.api.common.Message;
+
 /**
  * The reason for which a command was rejected. A rejected command changes nothing except the audit log.
  *
- * @param message one line that describes the problem and how to fix it
+ * @param detail one line that describes the problem and how to fix it
  */
-public record CommandRejection(Reason reason, String message) {
+public record CommandRejection(Reason reason, Message detail) {
+    /** Creates a rejection that is decided outside the state machine, and therefore not stored. */
+    public CommandRejection(Reason reason, String message) {
+        this(reason, Message.text(message));
+    }
+
+    /** Returns the detail as text. */
+    public String message() {
+        return detail.toString();
+    }
 
     /** The machine-readable rejection reasons. Each {@link #slug} is stable, so clients can depend on it. */
     public enum Reason {

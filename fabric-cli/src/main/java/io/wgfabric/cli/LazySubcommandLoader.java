@@ -24,8 +24,7 @@ final class LazySubcommandLoader {
     /**
      * Registers only the subcommand being run. If there is none, registers lightweight stubs for help and suggestions.
      */
-    static void add(CommandLine parent, List<String> arguments) {
-        List<String> args = DeprecatedCliNames.translate(parent.getCommandSpec(), arguments);
+    static void add(CommandLine parent, List<String> args) {
         for (Class<?> child : children(parent, false)) {
             if (!args.isEmpty() && names(child).contains(args.get(0))) {
                 add(add(parent, child), args.subList(1, args.size()));
@@ -48,7 +47,6 @@ final class LazySubcommandLoader {
         CommandLine commandLine = new CommandLine(child);
         parent.addSubcommand(commandLine);
         commandLine.getCommandSpec().usageMessage().footerHeading(RootCommand.EXAMPLES_HEADING);
-        DeprecatedCliNames.install(commandLine.getCommandSpec());
         return commandLine;
     }
 

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.LocalNodeStore;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
@@ -72,8 +71,7 @@ class AccessPolicyCommandTest extends ClusterTestBase {
 
     @Test
     void acceptsExampleFromPolicyReference() throws IOException {
-        ManagerServer manager = cluster.init("m1");
-        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
+        cluster.init("m1");
         String example =
                 Files.readString(Path.of("../docs/reference/policy.md")).split("```(yaml)?\n", -1)[1];
 
@@ -87,7 +85,6 @@ class AccessPolicyCommandTest extends ClusterTestBase {
         ManagerServer manager = cluster.init("m1");
         join(manager, "app-1");
         join(manager, "db-1");
-        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
         assertTrue(run(0, "policy", "explain", "app-1", "db-1", "tcp/22").startsWith("allowed: no access policy"));
 
         assertEquals("Renamed node app-1 to web-1.\n", run(0, "node", "rename", "app-1", "web-1"));
@@ -146,8 +143,7 @@ class AccessPolicyCommandTest extends ClusterTestBase {
 
     @Test
     void emptyValueNeverAllowsEverything() throws IOException {
-        ManagerServer manager = cluster.init("m1");
-        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
+        cluster.init("m1");
         String rule = "rules:\n  - from: ['*']\n    to: ['*']\n";
         Map<String, String> errors = Map.of(
                 rule + "    ports: []",
@@ -182,7 +178,6 @@ class AccessPolicyCommandTest extends ClusterTestBase {
     @Test
     void removingThePolicyOfTenantsRequiresConfirmation() throws Exception {
         ManagerServer manager = cluster.init("m1");
-        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
         String tenants = """
                 rules:
                   - {from: ["tag:tenant:a"], to: ["tag:tenant:a"]}
@@ -210,7 +205,6 @@ class AccessPolicyCommandTest extends ClusterTestBase {
     void statusAndDoctorReportPolicyThatNoLongerFitsTheNodes() throws Exception {
         ManagerServer manager = cluster.init("m1");
         join(manager, "web-1");
-        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
         run(0, "node", "tag", "web-1", "+web");
         run(0, "policy", "set", writePolicy("""
                 rules: [{from: ["tag:web"], to: ["node:m1", internet], ports: [tcp/22]}]

@@ -1,7 +1,6 @@
 package io.wgfabric.cli;
 
 import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -22,7 +21,6 @@ import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
@@ -50,7 +48,6 @@ class ApplyCommandTest extends ClusterTestBase {
 
     private ManagerServer bootstrap(String name) throws IOException {
         ManagerServer manager = cluster.init(name);
-        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
         return manager;
     }
 

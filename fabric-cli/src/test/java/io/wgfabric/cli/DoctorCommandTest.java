@@ -1,7 +1,6 @@
 package io.wgfabric.cli;
 
 import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,7 +10,6 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.cli.doctor.DiagnosticResult;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.doctor.DoctorCommand;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
@@ -74,7 +72,6 @@ class DoctorCommandTest extends ClusterTestBase {
 
     private void startWithPeers(String... names) throws Exception {
         ManagerServer manager = cluster.init("m1");
-        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
         for (String name : names) {
             TestCluster.joinAsPeer(
                     new LocalNodeStore(root.resolve(name)), name, TestCluster.issueToken(manager, NodeRole.PEER, 1));

@@ -1,13 +1,10 @@
 package io.wgfabric.cli;
 
 import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.manager.server.ClusterTestBase;
-import io.wgfabric.manager.server.ManagerServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,8 +33,7 @@ class InputFileOptionTest extends ClusterTestBase {
 
     @Test
     void allFormsGiveTheSameResult() throws IOException {
-        ManagerServer manager = cluster.init("m1");
-        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
+        cluster.init("m1");
         Path config = Files.writeString(root.resolve("fabric.yaml"), "policy: {rules: []}");
         Path audit = root.resolve("audit.jsonl");
         Path backup = root.resolve("backup");

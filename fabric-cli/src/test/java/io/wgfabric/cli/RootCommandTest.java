@@ -219,6 +219,7 @@ class RootCommandTest {
     @Test
     void verifiesAuditLogOnlineAndFromExport() throws Exception {
         Path file = root.resolve("audit.jsonl");
+        assertExitCode(0, asAdmin("token", "create", "--role", "peer"));
 
         CapturedCliResult online = asAdmin("audit", "--verify");
         assertExitCode(0, online);
@@ -234,6 +235,8 @@ class RootCommandTest {
         Files.write(file, altered);
         String[] verify = {"audit", "--verify", "--file", file.toString()};
         assertTrue(run(verify).errorLine().contains("entry 2 was modified"));
+        Files.write(file, List.of(lines.get(0).replace("\"detail\":\"", "\"detail\":\"forged ")));
+        assertTrue(run(verify).err().contains("the detail of entry 1 was edited"));
         Files.write(file, List.of(lines.get(0), lines.get(2)));
         assertTrue(run(verify).errorLine().contains("audit log has a gap"));
         Files.write(file, List.of("{"));

@@ -35,7 +35,6 @@ class SigningKeyCommandTest extends ClusterTestBase {
         ManagerServer manager = cluster.init("m1");
         TestCluster.joinAsPeer(
                 new LocalNodeStore(root.resolve("p1")), "p1", TestCluster.issueToken(manager, NodeRole.PEER, 1));
-        await().atMost(TIMEOUT).until(() -> featureLevel(manager) >= 2);
         assertTrue(run("key", "list").out().lines().findFirst().orElseThrow().matches("KEY +STATE .* OUTDATED NODES"));
 
         assertExitCode(0, run("key", "rotate", "ca"));

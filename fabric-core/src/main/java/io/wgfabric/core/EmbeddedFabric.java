@@ -24,8 +24,6 @@ import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.RejectedRequestAuditor;
 import io.wgfabric.core.replica.FabricStateReplica;
-import io.wgfabric.core.state.FeatureLevels;
-import io.wgfabric.core.state.InternalCommand;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
@@ -166,10 +164,6 @@ public final class EmbeddedFabric implements AutoCloseable {
             return;
         }
         outcome.orThrow();
-        // Existing members must run the same version. Later feature level changes are up to the application.
-        Command raiseLevel = new InternalCommand.RaiseLevel(FeatureLevels.LATEST);
-        await(fabric.submit(actor, new RequestId("level:" + cluster), raiseLevel))
-                .orThrow();
     }
 
     private static CommandOutcome await(CompletionStage<CommandOutcome> stage) {

@@ -145,7 +145,7 @@ public final class NodeJoinService {
     private static void logResult(
             Actor actor, RequestId requestId, @Nullable JoinResponse response, @Nullable Throwable failure) {
         if (response != null) {
-            Node node = response.node();
+            JoinResponse.NewNode node = response.node();
             String message = "Node {0} ({1}) joined from {2}, request {3}";
             LOGGER.log(Level.INFO, message, node.name(), node.id(), actor.from(), requestId);
         } else {
@@ -262,7 +262,7 @@ public final class NodeJoinService {
                 : List.of();
         return new JoinResponse(
                 keyring.cluster(),
-                node,
+                JoinResponse.NewNode.of(node),
                 certificate,
                 keyring.trustBundle().entries(),
                 netmap == null ? null : netmap.base(),

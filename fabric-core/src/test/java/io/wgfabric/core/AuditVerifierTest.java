@@ -9,6 +9,7 @@ import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
@@ -75,7 +76,7 @@ class AuditVerifierTest {
                 e.action(),
                 e.subject(),
                 e.outcome(),
-                e.detail() + "!",
+                Message.text(e.detail() + "!"),
                 e.manager(),
                 e.hash());
         List<AuditEntry> altered = new ArrayList<>(entries);

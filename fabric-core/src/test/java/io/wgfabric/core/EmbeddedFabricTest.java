@@ -317,7 +317,7 @@ class EmbeddedFabricTest {
                 .toCompletableFuture();
 
         assertThrows(CompletionException.class, usedUp::join);
-        assertEquals(replacement.node(), view().node(name).orElseThrow());
+        assertEquals(replacement.node().id(), view().node(name).orElseThrow().id());
     }
 
     private ReplicatedLog log() {

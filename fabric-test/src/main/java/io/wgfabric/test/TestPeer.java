@@ -2,6 +2,7 @@ package io.wgfabric.test;
 
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
@@ -70,7 +71,10 @@ public final class TestPeer {
      * @throws io.wgfabric.api.CommandRejectedException if the join is rejected
      */
     public Node join(EmbeddedFabric fabric, String token) {
-        return await(fabric.admission().join(request(token), "192.0.2.1")).node();
+        NodeId id = await(fabric.admission().join(request(token), "192.0.2.1"))
+                .node()
+                .id();
+        return fabric.fabric().view().node(id).orElseThrow();
     }
 
     /**

@@ -48,9 +48,6 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     private final Set<PublicKey> ownKeys;
     private @Nullable AppliedRouting appliedRouting;
 
-    /** Whether the interfaces existed before this process started. If so, an older agent may have created them. */
-    private boolean interfacesPreexisted = true;
-
     /**
      * The most recently applied route configuration. {@code generation} is {@link LinkMonitor}'s change count just
      * before it was applied.
@@ -129,7 +126,6 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     final void initialize(Map<String, Iproute2Client.LinkSnapshot> snapshots) {
         var unused = read(snapshots, Set.of());
         cache.seed(snapshots);
-        interfacesPreexisted = !snapshots.isEmpty();
     }
 
     private ObservedWireGuardState read(
@@ -267,9 +263,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         }
         // If applying the rules fails, retry after a short delay rather than in every reconcile pass.
         appliedRouting = new AppliedRouting(config, generation, now - maxAge + ROUTING_POLL_NANOS);
-        if (rules.apply(config) && interfacesPreexisted) {
-            iproute.clearMainTable(names);
-        }
+        rules.apply(config);
         appliedRouting = new AppliedRouting(config, generation, now);
     }
 

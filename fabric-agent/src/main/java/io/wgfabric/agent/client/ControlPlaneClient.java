@@ -262,7 +262,7 @@ public final class ControlPlaneClient implements AutoCloseable {
             return responseType.cast(new String(response.body(), StandardCharsets.UTF_8));
         }
         try {
-            return JsonRecordCodec.readResponse(response.body(), responseType);
+            return JsonRecordCodec.readTolerant(response.body(), responseType);
         } catch (JacksonException e) {
             throw new ControlPlaneException(
                     response.status(), "unreadable", "cannot parse the response from manager " + manager, e);

@@ -215,7 +215,7 @@ public final class NetmapStreamClient implements AutoCloseable {
         }
         WatchEvent event;
         try {
-            event = JsonRecordCodec.readResponse(text.getBytes(StandardCharsets.UTF_8), WatchEvent.class);
+            event = JsonRecordCodec.readTolerant(text.getBytes(StandardCharsets.UTF_8), WatchEvent.class);
         } catch (JacksonException e) {
             throw new IOException(
                     "cannot parse a line of the watch stream, which carries configuration updates from the manager", e);

@@ -41,10 +41,7 @@ public final class ForwardingConfigurator {
 
     /** Persists which forwarding sysctls the agent has enabled. */
     public interface StateStore {
-        /**
-         * Returns the sysctls enabled since boot, such as {@code ipv4/eth0}. A family without an interface means that
-         * an earlier version enabled its host-wide sysctl.
-         */
+        /** Returns the sysctls enabled since boot, such as {@code ipv4/eth0}. */
         Set<String> load() throws IOException;
 
         void save(Set<String> sysctls) throws IOException;
@@ -166,9 +163,6 @@ public final class ForwardingConfigurator {
     private Set<String> retainRequiredSysctls(Config config, HostInterfaces host, Set<String> saved, boolean v4)
             throws IOException {
         ForwardingSysctls sysctls = new ForwardingSysctls(sysctlRoot, v4);
-        if (saved.contains(family(v4)) && !sysctls.hasContainers(host)) {
-            sysctls.disable(ForwardingSysctls.ALL);
-        }
         String prefix = family(v4) + "/";
         // The service user can edit the saved names, and root reads them, so they must not become paths.
         Set<String> owned = Stream.concat(sysctls.interfaces().stream(), Stream.of(ForwardingSysctls.ALL))

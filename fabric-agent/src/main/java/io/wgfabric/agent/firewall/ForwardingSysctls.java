@@ -56,7 +56,7 @@ final class ForwardingSysctls {
     }
 
     /** Returns whether containers may rely on forwarding. Their engine may not write a sysctl that is already on. */
-    boolean hasContainers(HostInterfaces host) {
+    private boolean hasContainers(HostInterfaces host) {
         return host.containerSubnets().stream().anyMatch(subnet -> subnet.isV4() == v4);
     }
 

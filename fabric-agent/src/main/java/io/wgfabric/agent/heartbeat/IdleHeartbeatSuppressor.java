@@ -105,7 +105,7 @@ public final class IdleHeartbeatSuppressor {
     /**
      * Starts skipping heartbeats. This lasts until the netmap stream closes or this node's status changes.
      *
-     * @param quiet whether the manager allows the full interval and this node has no active tunnel
+     * @param quiet whether this node has no active tunnel
      */
     public void enterIdle(long openStream, Heartbeat status, boolean quiet) {
         idlePeriod = quiet ? IDLE_PERIOD : REPORT_PERIOD;

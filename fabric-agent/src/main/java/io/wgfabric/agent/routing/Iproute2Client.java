@@ -257,17 +257,6 @@ public final class Iproute2Client {
         return defaultRoute ? PolicyRoutingRules.EXIT_TABLE : PolicyRoutingRules.OVERLAY_TABLE;
     }
 
-    /** Removes the overlay routes that older agents put in the main table. */
-    public void clearMainTable(List<String> names) {
-        StringBuilder batch = new StringBuilder(64);
-        names.forEach(name -> batch.append("route flush table main proto boot dev " + name + "\n"));
-        byte[] input = batch.toString().getBytes(StandardCharsets.US_ASCII);
-        for (String family : new String[] {"-4", "-6"}) {
-            // Ignore errors: a missing interface has no routes.
-            runner.run(List.of("ip", "-force", family, "-batch", "-"), input);
-        }
-    }
-
     private static boolean isMissing(ProcessRunner.Result result) {
         return !result.isSuccess()
                 && (result.stderr().contains("does not exist")

@@ -209,11 +209,9 @@ public final class PolicyRoutingRules {
      * Installs the rules for both address families and removes obsolete ones. Rules of another cluster on this host are
      * left unchanged.
      *
-     * @return whether this call added the lookup rule for the overlay table
      * @throws NetworkConfigException if the kernel rejects a change; the routing then fails closed
      */
-    public boolean apply(RouteConfig config) {
-        boolean activated = false;
+    public void apply(RouteConfig config) {
         for (boolean v4 : Files.exists(PROC_IF_INET6) ? new boolean[] {true, false} : new boolean[] {true}) {
             RoutingState state = show(config, v4);
             // Claim the port rules, which an earlier agent process may have added, so that they can be removed later.
@@ -231,10 +229,7 @@ public final class PolicyRoutingRules {
                             + " as requested: Linux 4.17 or newer is required");
                 }
             }
-            activated |= changes.stream()
-                    .anyMatch(change -> change.startsWith("rule add pref " + PREF_OVERLAY_LOOKUP + ' '));
         }
-        return activated;
     }
 
     private RoutingState show(RouteConfig config, boolean v4) {

@@ -137,6 +137,7 @@ final class DnsServerTest {
                 null,
                 rules,
                 dns,
+                null,
                 null);
         servers.add(new DnsServer(
                 endpoint(1),

@@ -151,15 +151,5 @@ class ForwardingConfiguratorTest {
             assertEquals(List.of(), dropRules());
             assertEquals(enabled, apply(Config.NONE));
         }
-
-        @Test
-        void revertsHostWideForwardingOfEarlierVersionUnlessContainersUseIt() throws IOException {
-            store.save(Set.of("ipv4", "ipv6"));
-            write("ipv4/conf/all", 1);
-            write("ipv6/conf/all", 1);
-            var host = new HostInterfaces(Set.of(), Set.of("docker*"), prefixes("172.17.0.0/16"), List.of());
-
-            assertEquals(Set.of("ipv4/all"), apply(Config.NONE, host));
-        }
     }
 }

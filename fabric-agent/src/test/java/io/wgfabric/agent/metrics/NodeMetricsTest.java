@@ -24,7 +24,7 @@ class NodeMetricsTest {
 
     private static NodeMetrics metrics(String backend, PeerStats stats, boolean withTimestamps) {
         return new NodeMetrics(
-                "0.1.0",
+                "0.1.9",
                 backend,
                 false,
                 stats,
@@ -68,7 +68,7 @@ class NodeMetricsTest {
                         Map.entry("dropped_packets_total{reason=\"policy\"}", "11"),
                         Map.entry("dropped_packets_total{reason=\"external\"}", "0"),
                         Map.entry("dropped_packets_total{reason=\"unrouted\"}", "0"),
-                        Map.entry("info{version=\"0.1.0\",backend=\"kernel 6.1\"}", "1"),
+                        Map.entry("info{version=\"0.1.9\",backend=\"kernel 6.1\"}", "1"),
                         Map.entry("quarantined", "0"),
                         Map.entry("peers{path=\"direct\"}", "2"),
                         Map.entry("peers{path=\"relayed\"}", "1"),
@@ -105,7 +105,7 @@ class NodeMetricsTest {
         assertEquals(
                 "1",
                 samples(metrics("a\"} 2\n\\b", PeerStats.NONE, false))
-                        .get("info{version=\"0.1.0\",backend=\"a\\\"} 2\\n\\\\b\"}"));
+                        .get("info{version=\"0.1.9\",backend=\"a\\\"} 2\\n\\\\b\"}"));
     }
 
     private static long totalAfter(TrafficCounter counter, Map<Integer, Long> received) {

@@ -180,9 +180,9 @@ class PolicyRoutingRulesTest {
             String before = listRules(node);
             PolicyRoutingRules rules = new PolicyRoutingRules(new ProcessRunner(node.prefix()), List.of("wgf0"));
             RouteConfig config = dualStackConfig(node, true);
-            assertTrue(rules.apply(config));
+            rules.apply(config);
             String installed = listRules(node);
-            assertTrue(!rules.apply(config));
+            rules.apply(config);
             assertEquals(installed, listRules(node));
             assertTrue(routeGet(node, "192.0.2.1").contains("unreachable"), routeGet(node, "192.0.2.1"));
             assertTrue(routeGet(node, "100.64.0.9").contains("unreachable"), routeGet(node, "100.64.0.9"));

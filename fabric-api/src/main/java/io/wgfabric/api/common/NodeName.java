@@ -43,23 +43,17 @@ public record NodeName(String text) implements Comparable<NodeName> {
         }
     }
 
-    /** Returns the error for a {@link #isReserved reserved} name. It is hashed into the replicated state. */
-    public TemplatedMessage reservedError() {
-        return TemplatedMessage.of(
-                "the name %s is reserved because it is a special host name, a number or a node ID;"
-                        + " choose another (for a joining node, with --name)",
-                text);
+    /** Returns the error for a {@link #isReserved reserved} name. */
+    public Message reservedError() {
+        return MessageCode.NAME_RESERVED.with(text);
     }
 
     /**
      * Returns the error for a grant to names that nodes chose for themselves. It lists at most 20 names, and is hashed
      * into the replicated state.
      */
-    public static TemplatedMessage unapprovedError(Collection<NodeName> names) {
-        return TemplatedMessage.of(
-                "a name that a node chose for itself must be approved first (an ephemeral node needs"
-                        + " 'fabric token create --name' instead); check each node with"
-                        + " 'fabric node show', then remove it or run: fabric node approve %s",
+    public static Message unapprovedError(Collection<NodeName> names) {
+        return MessageCode.NAME_NOT_APPROVED.with(
                 names.stream().sorted().limit(20).map(NodeName::text).collect(Collectors.joining(" ")));
     }
 

@@ -14,9 +14,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * A custom DNS record in the cluster's domain, in addition to the names of nodes. Immutable.
  *
- * <p>The state machine hashes this record's default {@code toString} into the replicated state, so the names of the
- * record and its components must not change.
- *
  * @param target the data as in a zone file, of at most {@value #MAX_TARGET_LENGTH} characters. Its form determines the
  *     type: an IP address (A or AAAA), a node name (CNAME), {@code PRIORITY WEIGHT PORT HOST} (SRV), or double-quoted
  *     strings of printable ASCII, in which a backslash escapes a quote or a backslash (TXT)

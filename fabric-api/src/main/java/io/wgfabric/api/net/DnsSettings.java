@@ -1,7 +1,8 @@
 package io.wgfabric.api.net;
 
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.TemplatedMessage;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -18,9 +19,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record DnsSettings(
         String domain, List<DnsRecord> records, @Nullable List<Upstream> upstreams) {
-    /** The error for an invalid domain. It is hashed into the replicated state, like any rejection message. */
-    public static final TemplatedMessage INVALID_DOMAIN =
-            TemplatedMessage.of("invalid domain: expected a name such as fabric.internal, of at most 128 characters");
 
     private static final Pattern DOMAIN_PATTERN =
             Pattern.compile("(?=.{1,128}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*");
@@ -47,7 +45,7 @@ public record DnsSettings(
     public DnsSettings {
         requireDomain(domain);
         records = List.copyOf(records);
-        // Omit an empty list so that older agents can read the settings of a cluster without upstreams.
+        // Normalize an empty list, so that equal settings have the same encoding.
         upstreams = upstreams == null || upstreams.isEmpty() ? null : List.copyOf(upstreams);
     }
 
@@ -57,15 +55,16 @@ public record DnsSettings(
 
     private static void requireDomain(String text) {
         if (!DOMAIN_PATTERN.matcher(text).matches()) {
-            throw new IllegalArgumentException(INVALID_DOMAIN.toString());
+            throw new IllegalArgumentException(
+                    MessageCode.DNS_DOMAIN_INVALID.with().toString());
         }
     }
 
     /**
-     * Returns an error if names in a valid domain would be read as loopback names or addresses. The constructors accept
-     * such a domain, because stored state may contain it. The error is hashed into the replicated state.
+     * Returns an error if names in a valid domain would be read as loopback names or addresses. The state machine
+     * rejects such a domain.
      */
-    public static Optional<TemplatedMessage> reservedDomainError(String domain) {
+    public static Optional<Message> reservedDomainError(String domain) {
         NodeName topLevel = new NodeName(domain.substring(domain.lastIndexOf('.') + 1));
         // Many routers serve their LAN's names under "localdomain".
         return topLevel.isReserved() && !topLevel.text().equals("localdomain")

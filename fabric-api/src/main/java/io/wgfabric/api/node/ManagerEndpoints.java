@@ -9,14 +9,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param api the {@code HOST:PORT} of its REST API
  * @param replication the {@code HOST:PORT} for Raft replication
- * @param level the highest feature level that its software supports; null for 1
+ * @param maxFeatureLevel the highest feature level that its software supports
  * @param key the public key with which secrets are encrypted for this manager, as an uncompressed P-256 point (SEC 1
  *     section 2.3.3); null if it has none
  */
 public record ManagerEndpoints(
         String api,
         String replication,
-        @Nullable Integer level,
+        int maxFeatureLevel,
         @Nullable Bytes key) {
     /** The length of a manager's public key, in bytes. */
     public static final int KEY_BYTES = 65;
@@ -31,8 +31,8 @@ public record ManagerEndpoints(
     public ManagerEndpoints {
         checkHostPort(api);
         checkHostPort(replication);
-        if (level != null && level < 1) {
-            throw new IllegalArgumentException("a manager's feature level must be at least 1, got " + level);
+        if (maxFeatureLevel < 1) {
+            throw new IllegalArgumentException("a manager's feature level must be at least 1, got " + maxFeatureLevel);
         }
         if (key != null && key.length() != KEY_BYTES) {
             throw new IllegalArgumentException("manager public key must be " + KEY_BYTES + " bytes");
@@ -41,12 +41,7 @@ public record ManagerEndpoints(
 
     /** Creates an instance from the two addresses alone. It has feature level 1 and no encryption key. */
     public ManagerEndpoints(String api, String replication) {
-        this(api, replication, null, null);
-    }
-
-    /** Returns the highest feature level (cluster protocol version) that the manager's software supports. */
-    public int maxFeatureLevel() {
-        return level == null ? 1 : level;
+        this(api, replication, 1, null);
     }
 
     private static void checkHostPort(String text) {

@@ -1,6 +1,7 @@
 package io.wgfabric.api.node;
 
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A machine in the cluster, as recorded in the replicated state. It is a manager, a peer or a WireGuard client without
  * an agent (a device). Presence (online or offline) is not part of this record.
  *
- * @param nameOrigin who chose the name; null if it predates feature level 11, in which case it counts as approved
+ * @param nameOrigin who chose the name
  */
 public record Node(
         NodeId id,
@@ -27,9 +28,9 @@ public record Node(
         Status status,
         KeyState keyState,
         Connectivity connectivity,
-        @Nullable NameOrigin nameOrigin) {
+        NameOrigin nameOrigin) {
 
-    /** Creates a node whose name has no recorded origin. */
+    /** Creates a node whose name an operator chose. */
     public Node(
             NodeId id,
             NodeName name,
@@ -38,7 +39,7 @@ public record Node(
             Status status,
             KeyState keyState,
             Connectivity connectivity) {
-        this(id, name, tags, enrollment, status, keyState, connectivity, null);
+        this(id, name, tags, enrollment, status, keyState, connectivity, NameOrigin.OPERATOR);
     }
 
     /** Identifies who chose a node's name. */
@@ -82,16 +83,21 @@ public record Node(
     /**
      * The lifecycle state of a node and the details of its last transition.
      *
-     * @param cause the human-readable reason for the transition
+     * @param reason the reason for the transition
      * @param until when the quarantine expires; null for no expiry
-     * @param by the actor that caused the transition; null if it predates the recording of actors
+     * @param by the actor that caused the transition
      */
     public record Status(
             State state,
             Instant since,
-            String cause,
+            Message reason,
             @Nullable Instant until,
-            @Nullable Actor by) {}
+            Actor by) {
+        /** Returns the reason as text. */
+        public String cause() {
+            return reason.toString();
+        }
+    }
 
     /**
      * The WireGuard public keys of a node and their rotation status.
@@ -244,13 +250,13 @@ public record Node(
     }
 
     /** Returns a copy with the given lifecycle state. The state expires at {@code until}, or never if that is null. */
-    public Node withState(State state, Instant since, String cause, @Nullable Instant until, Actor by) {
+    public Node withState(State state, Instant since, Message reason, @Nullable Instant until, Actor by) {
         return new Node(
                 id,
                 name,
                 tags,
                 enrollment,
-                new Status(state, since, cause, until, by),
+                new Status(state, since, reason, until, by),
                 keyState,
                 connectivity,
                 nameOrigin);
@@ -321,7 +327,7 @@ public record Node(
     public Node clampTimesTo(Instant now) {
         Instant until = status.until == null ? null : now.plus(Duration.between(status.since, status.until));
         Status newStatus =
-                status.since.isAfter(now) ? new Status(state(), now, status.cause, until, status.by) : status;
+                status.since.isAfter(now) ? new Status(state(), now, status.reason, until, status.by) : status;
         Enrollment newEnrollment = joined().isAfter(now)
                 ? new Enrollment(role(), addresses(), token(), now, ephemeral(), enrollment.grace, enrollment.ttl)
                 : enrollment;

@@ -57,11 +57,6 @@ public record NodeEndpoints(
         this(addresses, mainPort, sparePort, null);
     }
 
-    /** Returns the minimum feature level (cluster protocol version) needed to store these endpoints. */
-    public int requiredFeatureLevel() {
-        return reflexive == null ? 1 : 2;
-    }
-
     /** Returns whether the node is presumed unable to accept inbound handshakes. */
     public boolean isBehindNat() {
         return reflexive != null || addresses.isEmpty();

@@ -1,5 +1,6 @@
 package io.wgfabric.api.node;
 
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.security.Actor;
 import java.time.Instant;
@@ -9,15 +10,20 @@ import java.util.Objects;
  * The record that remains of a node after it is removed from the cluster.
  *
  * @param node the node as it was at removal; its name, keys and addresses may since have been reused
- * @param cause the human-readable reason for the removal
+ * @param reason the reason for the removal
  * @param by the actor that removed the node; the node itself if it left
  */
-public record RemovedNode(Node node, Instant removed, String cause, Actor by) {
+public record RemovedNode(Node node, Instant removed, Message reason, Actor by) {
     public RemovedNode {
         Objects.requireNonNull(node);
         Objects.requireNonNull(removed);
-        Objects.requireNonNull(cause);
+        Objects.requireNonNull(reason);
         Objects.requireNonNull(by);
+    }
+
+    /** Returns the reason as text. */
+    public String cause() {
+        return reason.toString();
     }
 
     public NodeId id() {

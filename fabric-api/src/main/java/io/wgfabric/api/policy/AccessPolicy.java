@@ -1,8 +1,9 @@
 package io.wgfabric.api.policy;
 
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.PortRange;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -64,45 +65,35 @@ public record AccessPolicy(
     /**
      * Validates the policy's limits, groups and rules. Returns the first error as one line, or empty if the policy is
      * valid. Does not run the policy's tests.
-     *
-     * <p>The state machine hashes these messages into the replicated state, so changing them requires a new feature
-     * level.
      */
-    public Optional<TemplatedMessage> validationError() {
+    public Optional<Message> validationError() {
         if (rules.size() > ClusterLimits.MAX_POLICY_RULES || tests().size() > ClusterLimits.MAX_POLICY_TESTS) {
-            return Optional.of(TemplatedMessage.of(
-                    "a policy can have at most %s rules and %s tests; use groups and tags to combine them",
+            return Optional.of(MessageCode.POLICY_TOO_MANY_RULES.with(
                     ClusterLimits.MAX_POLICY_RULES, ClusterLimits.MAX_POLICY_TESTS));
         }
         SortedMap<String, List<PolicySelector>> definedGroups = groups == null ? Collections.emptySortedMap() : groups;
         for (String name : definedGroups.keySet()) {
             if (!isValidGroupName(name)) {
-                return Optional.of(TemplatedMessage.of(
-                        "invalid group name '%s': use a-z, 0-9, _ and -, and start with a letter", name));
+                return Optional.of(MessageCode.POLICY_GROUP_NAME_INVALID.with(name));
             }
             if (definedGroups.get(name).stream().anyMatch(member -> member.kind() == PolicySelector.Kind.GROUP)) {
-                return Optional.of(TemplatedMessage.of(
-                        "group %s contains another group; list that group's members instead", name));
+                return Optional.of(MessageCode.POLICY_GROUP_NESTED.with(name));
             }
         }
-        Optional<TemplatedMessage> undefinedGroupError = selectors()
+        Optional<Message> undefinedGroupError = selectors()
                 .filter(selector ->
                         selector.kind() == PolicySelector.Kind.GROUP && !definedGroups.containsKey(selector.value()))
-                .map(selector -> TemplatedMessage.of(
-                        "group %s is not defined in this policy; write node:%s for a node, or tag:%s for a tag",
-                        selector, selector, selector))
+                .map(selector -> MessageCode.POLICY_GROUP_UNDEFINED.with(selector, selector, selector))
                 .findFirst();
         if (undefinedGroupError.isPresent()) {
             return undefinedGroupError;
         }
         for (AccessRule rule : rules) {
             if (rule.from().isEmpty() || rule.to().isEmpty()) {
-                return Optional.of(
-                        TemplatedMessage.of("a rule must have a source and a destination; use * for all nodes"));
+                return Optional.of(MessageCode.POLICY_RULE_INCOMPLETE.with());
             }
             if (rule.from().contains(PolicySelector.INTERNET)) {
-                return Optional.of(TemplatedMessage.of("'internet' cannot be the source of a rule, because the overlay"
-                        + " network accepts no connections from the internet"));
+                return Optional.of(MessageCode.POLICY_INTERNET_AS_SOURCE.with());
             }
         }
         long selectorCount = rules.stream()
@@ -115,26 +106,22 @@ public record AccessPolicy(
                 .sum();
         return selectorCount <= ClusterLimits.MAX_POLICY_SELECTORS
                 ? Optional.empty()
-                : Optional.of(TemplatedMessage.of(
-                        "after expanding groups, this policy lists %s nodes, tags and subnets, but the limit is %s;"
-                                + " use tags for large groups",
-                        selectorCount, ClusterLimits.MAX_POLICY_SELECTORS));
+                : Optional.of(
+                        MessageCode.POLICY_TOO_MANY_SELECTORS.with(selectorCount, ClusterLimits.MAX_POLICY_SELECTORS));
     }
 
     /**
      * Validates a policy that is about to be set. In addition to {@link #validationError}, this rejects a test that
      * cannot fail, which a stored policy may contain.
      */
-    public Optional<TemplatedMessage> inputError() {
+    public Optional<Message> inputError() {
         return validationError()
                 .or(() -> tests().stream()
                         .filter(test -> (test.allow() == null && test.deny() == null)
                                 || expandGroups(List.of(test.from())).isEmpty()
                                 || expandGroups(List.of(test.to())).isEmpty())
                         .findFirst()
-                        .map(test -> TemplatedMessage.of(
-                                "test %s checks nothing; list ports under 'allow' or 'deny', and do not use an empty group",
-                                tests().indexOf(test) + 1)));
+                        .map(test -> MessageCode.POLICY_TEST_EMPTY.with(tests().indexOf(test) + 1)));
     }
 
     /** Returns every traffic source and destination named in this policy. Covers rules, tests and groups. */

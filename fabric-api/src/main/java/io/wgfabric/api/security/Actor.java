@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param kind the type of principal, which determines the meaning of {@code id}
  * @param id the principal's ID within that kind, 1 to {@link #MAX_LENGTH} characters; for a join, the token ID
  * @param from the network address that the request came from; empty if it originated in this process
- * @param user the signed-in user; null for other kinds, and in records from below feature level 11
+ * @param user the signed-in user; null for other kinds
  */
 public record Actor(
         Kind kind, String id, String from, @Nullable User user) {
@@ -67,11 +67,7 @@ public record Actor(
         }
     }
 
-    /**
-     * The type of principal that submits a command.
-     *
-     * <p>See {@link Actor#withoutUser} for the IDs of users in older records.
-     */
+    /** The type of principal that submits a command. */
     public enum Kind {
         /** The cluster itself, for commands that the leader submits automatically. */
         SYSTEM,
@@ -94,15 +90,6 @@ public record Actor(
     /** Returns the actor for a signed-in user whose access level a manager has verified. */
     public static Actor user(User user, String from) {
         return new Actor(Kind.PERSON, user.id(), from, user);
-    }
-
-    /** Returns the form for feature levels below 11, in which a user's ID starts with the access level and a colon. */
-    public Actor withoutUser() {
-        if (user == null) {
-            return this;
-        }
-        String text = user.access().text() + ":" + id + ":" + user.name();
-        return new Actor(kind, text.substring(0, Math.min(text.length(), MAX_LENGTH)), from);
     }
 
     /** Returns the text to display: {@code ACCESS:NAME (SUBJECT)} for a user, and otherwise the ID. */

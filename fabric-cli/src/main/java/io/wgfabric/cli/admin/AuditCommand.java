@@ -10,6 +10,7 @@ import io.wgfabric.core.AuditVerifier;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.ApiResponses.AuditPage;
+import io.wgfabric.core.wire.AuditEntryInfo;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.client.ManagerResponse;
 import java.io.ByteArrayOutputStream;
@@ -20,6 +21,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -127,7 +129,7 @@ public final class AuditCommand extends AbstractApiCommand {
         if (file == null) {
             reader.readToEnd(client.api(), line -> {});
         } else {
-            reader.readFile(new InputFile(file), line -> {});
+            reader.readFile(new InputFile(file), this::warnIfDetailDiffers);
         }
         AuditVerifier verifier = reader.verifier();
         AuditEntry first = verifier.first();
@@ -148,6 +150,19 @@ public final class AuditCommand extends AbstractApiCommand {
                                 : "Entries before " + first.number()
                                         + " are not included; verify them from earlier exports.\n")
                         + "Latest hash  " + newest.hash().hex() + "\n");
+    }
+
+    /** The hashes cover an entry's message, not its text, which may have been edited or reworded. */
+    private void warnIfDetailDiffers(AuditLogReader.ExportLine line) {
+        AuditEntry entry = line.entry().toEntry();
+        if (!entry.detail().equals(line.entry().detail())) {
+            Objects.requireNonNull(spec)
+                    .commandLine()
+                    .getErr()
+                    .println("Warning: the detail of entry " + entry.number()
+                            + " was edited, or worded by another release; its verified message reads: "
+                            + entry.detail());
+        }
     }
 
     private void follow() throws IOException {
@@ -198,13 +213,13 @@ public final class AuditCommand extends AbstractApiCommand {
      * them.
      */
     private long tailCursor() throws IOException {
-        List<AuditEntry> items =
+        List<AuditEntryInfo> items =
                 client.api().readAuditLog(nodeLog, null, limit).value().items();
         return items.isEmpty() ? 0 : items.get(0).number() - 1;
     }
 
     private void printEntry(AuditLogReader.ExportLine line) {
-        AuditEntry entry = line.entry();
+        AuditEntry entry = line.entry().toEntry();
         String text =
                 entry.number() + "  " + entry.time() + "  " + entry.actor().label() + "  " + entry.action() + "  "
                         + entry.subject() + "  " + entry.outcome() + "  " + entry.detail();
@@ -212,14 +227,14 @@ public final class AuditCommand extends AbstractApiCommand {
         printer.out().flush();
     }
 
-    static String table(List<AuditEntry> entries, boolean wide) {
+    static String table(List<AuditEntryInfo> entries, boolean wide) {
         List<String> header =
                 new ArrayList<>(List.of("NUMBER", "TIME", "ACTOR", "SOURCE", "ACTION", "SUBJECT", "OUTCOME", "DETAIL"));
         if (wide) {
             header.addAll(List.of("REVISION", "REQUEST", "MANAGER"));
         }
         TextTable table = TextTable.of(header);
-        for (AuditEntry entry : entries) {
+        for (AuditEntryInfo entry : entries) {
             List<Object> row = new ArrayList<>(
                     List.of(entry.number(), entry.time(), entry.actor().label()));
             Stream.of(entry.actor().from(), entry.action(), entry.subject(), entry.outcome(), entry.detail())

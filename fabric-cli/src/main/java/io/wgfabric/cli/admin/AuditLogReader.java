@@ -1,11 +1,11 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.core.AuditVerifier;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.ApiResponses.AuditPage;
+import io.wgfabric.core.wire.AuditEntryInfo;
 import io.wgfabric.manager.client.FabricClient;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -19,7 +19,7 @@ final class AuditLogReader {
     private static final int PAGE_SIZE = 1_000;
 
     /** One line of an export file: an entry and the hash of its predecessor. */
-    record ExportLine(Bytes before, AuditEntry entry) {
+    record ExportLine(Bytes before, AuditEntryInfo entry) {
         String json() {
             return Json.mapper().writeValueAsString(this);
         }
@@ -46,7 +46,7 @@ final class AuditLogReader {
         do {
             page = client.readAuditLog(nodeLog, cursor, PAGE_SIZE).value();
             Bytes previousHash = page.before();
-            for (AuditEntry entry : page.items()) {
+            for (AuditEntryInfo entry : page.items()) {
                 verifyAndHandle(new ExportLine(previousHash, entry), handler);
                 previousHash = entry.hash();
             }
@@ -71,7 +71,7 @@ final class AuditLogReader {
     }
 
     private void verifyAndHandle(ExportLine line, Consumer<ExportLine> handler) throws BrokenChainException {
-        String error = verifier.check(line.before(), line.entry());
+        String error = verifier.check(line.before(), line.entry().toEntry());
         if (error != null) {
             throw new BrokenChainException("audit log verification failed: " + error);
         }

@@ -138,8 +138,6 @@ final class ConfigChangePlan {
         live.pools.stream().filter(pool -> !desired.contains(pool)).forEach(pool -> {
             if (used.stream().anyMatch(pool::contains)) {
                 notes.add("pool " + pool + " is retained because it is in use; see 'fabric ipam list'");
-            } else if (!live.canRemovePools()) {
-                notes.add("pool " + pool + " is retained until all managers are upgraded");
             } else {
                 addRequest("- pool " + pool, api -> api.removePool(pool));
             }

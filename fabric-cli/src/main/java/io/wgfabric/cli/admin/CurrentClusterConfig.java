@@ -12,7 +12,6 @@ import io.wgfabric.cli.admin.DeclarativeClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.NodeConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.TimeFormat;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.AddressAllocationInfo;
 import io.wgfabric.core.wire.ApiResponses.DnsNameInfo;
 import io.wgfabric.core.wire.ApiResponses.DnsResponse;
@@ -157,9 +156,5 @@ final class CurrentClusterConfig {
 
     private static @Nullable String duration(@Nullable Long seconds) {
         return seconds == null ? null : TimeFormat.formatExact(seconds);
-    }
-
-    boolean canRemovePools() {
-        return client.getStatus().value().level() >= FeatureLevels.MIGRATION;
     }
 }

@@ -8,7 +8,6 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.core.wire.ProbeMessages.ProbeResponse;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.client.FabricClientException;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -96,15 +95,7 @@ public final class DoctorCommand implements Callable<Integer> {
     private record ApiProber(FabricClient api) implements NodeConnectivityChecks.Prober {
         @Override
         public ProbeResponse probe(String from, String to) {
-            try {
-                return api.probe(from, to).value();
-            } catch (FabricClientException e) {
-                // An older manager does not have this route.
-                if (e.status() == 404) {
-                    return ProbeResponse.NOT_RUN;
-                }
-                throw e;
-            }
+            return api.probe(from, to).value();
         }
 
         @Override

@@ -28,11 +28,8 @@ final class IdentityProviderCheck {
         try {
             health = api.checkIdentityProvider().value();
         } catch (FabricClientException e) {
-            // An older manager does not have this route.
-            return e.status() == 404
-                    ? Stream.empty()
-                    : Stream.of(DiagnosticResult.warning(
-                            CHECK, manager + " did not test the identity provider", String.valueOf(e.getMessage())));
+            return Stream.of(DiagnosticResult.warning(
+                    CHECK, manager + " did not test the identity provider", String.valueOf(e.getMessage())));
         }
         if (health.issuer() == null) {
             return Stream.empty();

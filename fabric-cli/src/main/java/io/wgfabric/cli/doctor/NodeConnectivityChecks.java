@@ -133,7 +133,7 @@ final class NodeConnectivityChecks {
                         "run 'fabric doctor' on both, and check that their firewalls allow ping and 7/tcp");
     }
 
-    /** Uses the last heartbeat of a node that ran no probe, such as an older agent. */
+    /** Uses the last heartbeat of a node that ran no probe. */
     private static DiagnosticResult checkReportedPath(DiagnosedNode from, DiagnosedNode to) {
         PairInfo pair = from.pairWith(to);
         if (pair == null) {

@@ -165,7 +165,7 @@ final class NodeStatusServer implements Closeable {
         if (message.size() == 0) {
             throw new EOFException("the node's status socket was closed; check that the node is running");
         }
-        return JsonRecordCodec.readResponse(message.toByteArray(), type);
+        return JsonRecordCodec.readTolerant(message.toByteArray(), type);
     }
 
     @Override

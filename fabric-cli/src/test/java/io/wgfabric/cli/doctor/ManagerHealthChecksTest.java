@@ -93,12 +93,12 @@ class ManagerHealthChecksTest {
         assertEquals(
                 List.of(),
                 ManagerHealthChecks.checkVersions(
-                        List.of(reportWithVersion("m1", "0.1.0"), reportWithVersion("m2", "0.1.0"))));
+                        List.of(reportWithVersion("m1", "0.1.9"), reportWithVersion("m2", "0.1.9"))));
         assertEquals(
-                "the managers run different versions: m2 on 0.1.0; m1, m3 on 0.2.0: finish upgrading the managers",
+                "the managers run different versions: m2 on 0.1.9; m1, m3 on 0.2.0: finish upgrading the managers",
                 ManagerHealthChecks.checkVersions(List.of(
                                 reportWithVersion("m1", "0.2.0"),
-                                reportWithVersion("m2", "0.1.0"),
+                                reportWithVersion("m2", "0.1.9"),
                                 reportWithVersion("m3", "0.2.0")))
                         .get(0)
                         .summary());

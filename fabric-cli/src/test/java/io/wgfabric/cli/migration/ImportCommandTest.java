@@ -1,7 +1,6 @@
 package io.wgfabric.cli.migration;
 
 import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,7 +14,6 @@ import io.wgfabric.api.node.DeviceTunnelOptions;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.state.AgentlessDeviceHandler;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
@@ -55,7 +53,6 @@ class ImportCommandTest {
     static void start() throws Exception {
         cluster = new TestCluster(root);
         manager = cluster.init("m1");
-        await().until(() -> manager.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
         LocalNodeStore gateway = new LocalNodeStore(root.resolve("gw"));
         TestCluster.joinAsPeer(gateway, "gw", TestCluster.issueToken(manager, NodeRole.PEER, 1));
         List<Prefix> hub =

@@ -51,7 +51,7 @@ class TextTableTest extends ClusterTestBase {
     @Test
     void wideNodeTableHasExtraColumns() {
         List<NodeInfo> nodes = List.of(ApiResponseFixtures.node(1, "web-1", """
-                "status":"online","addresses":["100.64.0.5"],"cause":"joined","version":"0.1.0","backend":"kernel",
+                "status":"online","addresses":["100.64.0.5"],"cause":"joined","version":"0.1.9","backend":"kernel",
                 "peers":3,"from":"192.0.2.7","applied":9,"tags":["site=berlin"]"""));
 
         assertEquals(
@@ -64,7 +64,7 @@ class TextTableTest extends ClusterTestBase {
                                 + " IP   APPLIED   TAGS          JOINED .*"),
                 wide.get(0));
         assertTrue(
-                wide.get(1).contains("joined   0.1.0     kernel    3       192.0.2.7   9         site=berlin"),
+                wide.get(1).contains("joined   0.1.9     kernel    3       192.0.2.7   9         site=berlin"),
                 wide.get(1));
     }
 

@@ -21,7 +21,6 @@ import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.presence.ClusterClock;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.javalin.http.RestServer;
@@ -110,7 +109,6 @@ class ClockSkewTest extends ClusterTestBase {
         ManagerServer second = cluster.join(
                 "m2", TestCluster.issueToken(first, NodeRole.MGMT, 0), environment(InstantSource.system()));
         ManagerServer third = cluster.join("m3", TestCluster.issueToken(first, NodeRole.MGMT, 0), environment(clock));
-        await().atMost(TIMEOUT).until(() -> featureLevel(first) == FeatureLevels.LATEST);
         NodeId peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(first, NodeRole.PEER, 0))
                 .id();
         submit(first, "cut", new Command.QuarantineNode(peer, "lost", Duration.ofHours(2)))

@@ -23,6 +23,7 @@ import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.jgroups.raft.Proposal;
 import io.wgfabric.jgroups.storage.DurableLog;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -44,14 +45,16 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 @Tag("integration")
 class FeatureLevelUpgradeTest extends ClusterTestBase {
-    private final ManagerDependencies oldVersion = TestCluster.environment().withFeatureLevel(FeatureLevels.INITIAL);
+    private static final int NEXT = FeatureLevels.LATEST + 1;
+
+    private final ManagerDependencies oldVersion = TestCluster.environment();
+    private final ManagerDependencies nextVersion = oldVersion.withFeatureLevel(NEXT);
 
     private static void awaitUpgraded(ManagerServer server) {
         await().until(() -> server.fabric().log().status().connected().size() == 3);
         // Wait longer than the command timeout, after which the manager resubmits its feature level.
         await().atMost(FabricStateReplica.TIMEOUT.multipliedBy(3))
-                .until(() ->
-                        Objects.requireNonNull(server.self().services()).maxFeatureLevel() == FeatureLevels.LATEST);
+                .until(() -> Objects.requireNonNull(server.self().services()).maxFeatureLevel() == NEXT);
     }
 
     @Test
@@ -65,24 +68,20 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
         String token = TestCluster.issueToken(first, NodeRole.MGMT, 4);
         List<ManagerServer> servers = new ArrayList<>(
                 List.of(first, cluster.join("m2", token, oldVersion), cluster.join("m3", token, oldVersion)));
-        assertEquals(FeatureLevels.INITIAL, featureLevel(first));
+        assertEquals(FeatureLevels.LATEST, featureLevel(first));
 
         for (int i = 0; i < 3; i++) {
             assertEquals(
-                    FeatureLevels.INITIAL, featureLevel(servers.get(2)), "feature level before upgrading m" + (i + 1));
-            ControlPlaneException tooEarly = assertThrows(ControlPlaneException.class, this::rotateSealingKey);
-            assertEquals("level-too-low", tooEarly.slug());
-            assertTrue(String.valueOf(tooEarly.getMessage()).contains("m3"), tooEarly.getMessage());
+                    FeatureLevels.LATEST, featureLevel(servers.get(2)), "feature level before upgrading m" + (i + 1));
             servers.get(i).close();
-            ManagerServer upgraded = cluster.run("m" + (i + 1));
+            ManagerServer upgraded = cluster.run("m" + (i + 1), nextVersion);
             servers.set(i, upgraded);
             awaitUpgraded(upgraded);
         }
 
         for (ManagerServer server : servers) {
-            await().until(() -> featureLevel(server) == FeatureLevels.LATEST);
+            await().until(() -> featureLevel(server) == NEXT);
         }
-        rotateSealingKey();
         ManagerServer manager = servers.get(0);
         assertTrue(view(manager).audit().stream()
                 .anyMatch(entry -> entry.action().equals("raise-level")
@@ -99,11 +98,6 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
         assertFailure(IOException.class, "software is too old", () -> runOldVersion("m3"));
     }
 
-    /** Rotates the key that encrypts cluster secrets. Managers below feature level 2 do not support this. */
-    private void rotateSealingKey() throws IOException {
-        cluster.operatorClient("m1").call("POST", "/v1/sealing-key/rotate", null, Void.class);
-    }
-
     /** Starts a manager that simulates an old software version. Log failures become IOExceptions. */
     private void runOldVersion(String name) throws IOException {
         try {
@@ -111,6 +105,22 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
         } catch (ReplicatedLogException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    @Test
+    void dataOfUnreleasedBuildFailsStartupAndStaysUnchanged() throws Exception {
+        cluster.init("m1").close();
+        Path data = cluster.dataDirectory("m1");
+        Path marker = NodeDataFileName.FORMAT.in(DataDirectory.nodeDirectory(data));
+        Path aside = Files.move(marker, data.resolveSibling("format.json"));
+
+        CapturedCliResult result = CapturedCliResult.executeIn(data, "server", "run");
+
+        assertExitCode(1, result);
+        assertEquals(1, result.err().strip().lines().count(), result.err());
+        assertTrue(result.err().contains("written by an unreleased build"), result.err());
+        Files.move(aside, marker);
+        assertEquals(1, view(cluster.run("m1")).nodes().size());
     }
 
     @Test
@@ -138,8 +148,13 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
         log.prepareForWriting();
         try {
             Command command = new InternalCommand.RaiseLevel(3);
-            byte[] known = StateCodec.encode(
-                    new CommandEnvelope(Instant.EPOCH, Actor.system("newer"), new RequestId("newer"), command));
+            byte[] known = StateCodec.encode(new CommandEnvelope(
+                    Instant.EPOCH,
+                    Instant.EPOCH,
+                    owner.node().text(),
+                    Actor.system("newer"),
+                    new RequestId("newer"),
+                    command));
             byte[] unknown = new String(known, StandardCharsets.UTF_8)
                     .replace("raise-level/1", "fold-space/3")
                     .getBytes(StandardCharsets.UTF_8);

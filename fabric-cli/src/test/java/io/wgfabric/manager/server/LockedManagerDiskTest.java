@@ -73,7 +73,7 @@ class LockedManagerDiskTest extends ClusterTestBase {
     }
 
     @Test
-    void startEncryptsTheFilesOfAnOlderRelease() throws Exception {
+    void startEncryptsFilesThatAreStillPlaintext() throws Exception {
         cluster.init("m1").close();
         Path data = cluster.dataDirectory("m1");
         Path gatewayKeys = Files.writeString(data.resolve("node/gateway.json"), "gateway key");

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.state.FeatureLevels;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,8 +23,7 @@ import tools.jackson.databind.JsonNode;
 class NodeLifecycleTest extends ClusterTestBase {
     @BeforeEach
     void start() throws IOException {
-        ManagerServer server = cluster.init("m1");
-        await().atMost(Duration.ofSeconds(30)).until(() -> featureLevel(server) == FeatureLevels.LATEST);
+        cluster.init("m1");
     }
 
     private String runCli(int expectedExit, String... arguments) {

@@ -209,7 +209,8 @@ class SecretLeakTest {
                     "the scanner should find the secret, including in PKCS #8 form");
             assertEquals(Set.of(name), scanner.scan(Base64.getEncoder().encodeToString(secret)));
         });
-        assertTrue(scanner.names().containsAll(List.of("authority-key", "token-key", "config-key", "preshared-key-1")));
+        assertTrue(scanner.names()
+                .containsAll(List.of("authority-key-1", "token-key-1", "config-key-1", "preshared-key-1")));
     }
 
     /** Enables pre-shared keys. Then fetches one key, authenticated as the peer. */

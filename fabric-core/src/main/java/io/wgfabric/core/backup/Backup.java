@@ -30,7 +30,7 @@ public final class Backup {
     public static final int MAX_BYTES = 512 << 20;
 
     private static final byte[] MAGIC = "WGFBACKUP".getBytes(StandardCharsets.US_ASCII);
-    private static final byte VERSION = 1;
+    private static final byte VERSION = 2;
     private static final int MAX_HEADER_BYTES = 4096;
     private static final String PURPOSE = "backup";
 
@@ -147,10 +147,9 @@ public final class Backup {
             throw new BackupException("wrong sealing key: the backup requires key " + header.sealedUnder()
                     + " of cluster " + header.cluster() + ", but got " + sealer.fingerprint());
         }
-        if (header.level() > FeatureLevels.LATEST) {
-            throw new BackupException("backup is from a newer version: it requires feature level " + header.level()
-                    + ", but this program supports only up to " + FeatureLevels.LATEST + "; install a newer version");
-        }
+        FeatureLevels.findIncompatibility(header.level(), FeatureLevels.LATEST).ifPresent(reason -> {
+            throw new BackupException("cannot restore the backup, because " + reason);
+        });
         byte[] snapshot;
         try {
             snapshot = sealer.derive(PURPOSE).unseal(headerText, sealed);

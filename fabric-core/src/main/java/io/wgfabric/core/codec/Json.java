@@ -5,9 +5,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.Event;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.node.Node;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -96,16 +96,17 @@ public final class Json {
                 return new Revision(in.getLongValue());
             }
         });
-        module.addSerializer(Node.class, new ValueSerializer<Node>() {
+        var messages = new JsonTypeAdapter.MessageAdapter();
+        module.addSerializer(Message.class, new ValueSerializer<Message>() {
             @Override
-            public void serialize(Node value, JsonGenerator out, SerializationContext context) {
-                context.writeValue(out, NodeJsonFormat.of(value));
+            public void serialize(Message value, JsonGenerator out, SerializationContext context) {
+                messages.write(out, value);
             }
         });
-        module.addDeserializer(Node.class, new ValueDeserializer<Node>() {
+        module.addDeserializer(Message.class, new ValueDeserializer<Message>() {
             @Override
-            public Node deserialize(JsonParser in, DeserializationContext context) {
-                return context.readValue(in, NodeJsonFormat.class).toNode();
+            public Message deserialize(JsonParser in, DeserializationContext context) {
+                return messages.read(in);
             }
         });
         return module;

@@ -17,6 +17,7 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.api.policy.PolicySelector;
 import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -115,12 +116,13 @@ public final class JsonRecordCodec {
     }
 
     /**
-     * Parses a manager's response, ignoring unknown fields because the manager may be newer. Never use this for signed
-     * or stored data, where an ignored field could be a rule that is then not enforced.
+     * Parses a message from another node, and ignores unknown fields because the sender may run a newer release. Do not
+     * use this for a user's input, where an unknown field is a mistake, or for the replicated state, where ignoring one
+     * would make the replicas diverge.
      *
      * @throws JacksonException if the JSON is not a valid value of the type
      */
-    public static <T> T readResponse(byte[] json, Class<T> type) {
+    public static <T> T readTolerant(byte[] json, Class<T> type) {
         JsonTypeAdapter adapter = JsonTypeAdapter.of(type);
         if (adapter == null) {
             return Json.mapper()
@@ -131,8 +133,14 @@ public final class JsonRecordCodec {
         return type.cast(readDocument(new LenientParser(parser(json)), adapter));
     }
 
-    private static JsonParser parser(byte[] json) {
+    /** Returns a streaming parser with this codec's limits. */
+    public static JsonParser parser(byte[] json) {
         return FACTORY.createParser(ObjectReadContext.empty(), json);
+    }
+
+    /** Returns a streaming generator that writes the same bytes as {@link #write}. */
+    public static JsonGenerator generator(OutputStream out) {
+        return FACTORY.createGenerator(ObjectWriteContext.empty(), out);
     }
 
     private static Object readDocument(JsonParser in, JsonTypeAdapter adapter) {
@@ -153,7 +161,7 @@ public final class JsonRecordCodec {
             return Json.mapper().writeValueAsBytes(value);
         }
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(512);
-        try (JsonGenerator out = FACTORY.createGenerator(ObjectWriteContext.empty(), bytes)) {
+        try (JsonGenerator out = generator(bytes)) {
             adapter.write(out, value);
         }
         return bytes.toByteArray();

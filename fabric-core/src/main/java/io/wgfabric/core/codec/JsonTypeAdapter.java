@@ -1,7 +1,7 @@
 package io.wgfabric.core.codec;
 
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.core.codec.JsonRecordCodec.StringFormat;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
@@ -99,9 +99,8 @@ abstract class JsonTypeAdapter {
         if (type == Revision.class) {
             return new ConvertingAdapter<>(Revision.class, Long.class, Revision::number, Revision::new);
         }
-        if (type == Node.class) {
-            return new ConvertingAdapter<>(
-                    Node.class, NodeJsonFormat.class, NodeJsonFormat::of, NodeJsonFormat::toNode);
+        if (type == Message.class) {
+            return new MessageAdapter();
         }
         for (Class<?> supertype : type.getInterfaces()) {
             if (supertype != Comparable.class) {
@@ -211,6 +210,36 @@ abstract class JsonTypeAdapter {
         @Override
         void write(JsonGenerator out, Object value) {
             out.writeString(format.format().apply(format.type().cast(value)));
+        }
+    }
+
+    /** Serializes a message as an array of its code and arguments. The parser limits the depth of the nesting. */
+    static final class MessageAdapter extends JsonTypeAdapter {
+        @Override
+        Message read(JsonParser in) {
+            require(in, in.currentToken() == JsonToken.START_ARRAY, "expected a message");
+            require(in, in.nextToken() == JsonToken.VALUE_STRING, "expected a message code");
+            String code = in.getString();
+            List<Object> arguments = new ArrayList<>();
+            while (in.nextToken() != JsonToken.END_ARRAY) {
+                arguments.add(in.currentToken() == JsonToken.VALUE_STRING ? in.getString() : read(in));
+            }
+            return new Message(code, arguments);
+        }
+
+        @Override
+        void write(JsonGenerator out, Object value) {
+            Message message = (Message) value;
+            out.writeStartArray();
+            out.writeString(message.code());
+            for (Object argument : message.arguments()) {
+                if (argument instanceof String text) {
+                    out.writeString(text);
+                } else {
+                    write(out, argument);
+                }
+            }
+            out.writeEndArray();
         }
     }
 

@@ -25,95 +25,78 @@ import io.wgfabric.core.state.model.NodeTable;
 import io.wgfabric.core.state.model.TombstoneTable;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * The serialized form of the state, version 1. Lists are sorted by key, and derivable data is omitted. Fields added
- * later are null when they have their default value.
+ * The serialized form of the state. Lists are sorted by key, and derivable data is omitted.
  *
- * @param sealing null for {@link SealingKeyState#INITIAL}
- * @param removedNodes oldest first; null if there are none
- * @param signing null if no signing key has been rotated
- * @param running the cluster uptime; null if it equals the state's time
- * @param routine the routine audit log; null if it is empty
+ * @param uptime see {@link FabricState#uptime}
+ * @param removedNodes oldest first
  */
 record StateSnapshot(
-        int version,
         Revision revision,
         Instant time,
+        Instant uptime,
         @Nullable Cluster cluster,
         SortedMap<String, Bytes> secrets,
         SortedMap<String, Bytes> publicKeys,
-        @Nullable SealingKeyState sealing,
+        SealingKeyState sealing,
+        SortedMap<SigningKeyType, SigningKeyVersions> signing,
         List<Operator> operators,
         List<Node> nodes,
         List<Token> tokens,
-        List<CooldownAddress> resting,
-        List<ReservedAddress> reserved,
+        List<HeldAddress> heldAddresses,
+        List<ReservedAddress> reservedAddresses,
         List<CompletedRequest> requests,
-        long auditCount,
-        Bytes auditLast,
-        List<AuditEntry> audit,
         List<RemovedManager> removedManagers,
-        @Nullable List<RemovedNode> removedNodes,
-        @Nullable SortedMap<SigningKeyType, SigningKeyVersions> signing,
-        @Nullable Instant running,
-        @Nullable AuditLogSnapshot routine) {
-    private static final int VERSION = 1;
+        List<RemovedNode> removedNodes,
+        AuditLogSnapshot audit,
+        AuditLogSnapshot routineAudit) {
 
-    record CompletedRequest(
-            IdempotencyTable.RequestKey asked, Bytes fingerprint, CommandOutcome outcome, Instant time) {}
+    record CompletedRequest(IdempotencyTable.RequestKey key, Bytes fingerprint, CommandOutcome outcome, Instant time) {}
 
-    record AuditLogSnapshot(long count, Bytes last, List<AuditEntry> entries) {
-        static @Nullable AuditLogSnapshot of(AuditLogHashChain chain) {
+    record AuditLogSnapshot(long count, Bytes lastHash, List<AuditEntry> entries) {
+        static AuditLogSnapshot of(AuditLogHashChain chain) {
             List<AuditEntry> entries = List.copyOf(chain.entries().values());
-            return chain.count() == 0 ? null : new AuditLogSnapshot(chain.count(), chain.lastHash(), entries);
+            return new AuditLogSnapshot(chain.count(), chain.lastHash(), entries);
         }
 
         AuditLogHashChain toChain() {
             return new AuditLogHashChain(
-                    entries.stream().collect(TreePMap.toTreePMap(AuditEntry::number, entry -> entry)), count, last);
+                    entries.stream().collect(TreePMap.toTreePMap(AuditEntry::number, entry -> entry)), count, lastHash);
         }
     }
 
     /** An IP address temporarily withheld from allocation. It was just released or is reserved for {@code token}. */
-    record CooldownAddress(
+    record HeldAddress(
             Address address, Instant until, @Nullable TokenId token) {}
 
     record ReservedAddress(Address address, NodeName name) {}
 
     record RemovedManager(NodeId id, Revision since) {}
 
-    StateSnapshot {
-        if (version != VERSION) {
-            throw new IllegalArgumentException("unsupported snapshot version " + version
-                    + "; this program reads version " + VERSION + " and must be upgraded");
-        }
-    }
-
     static StateSnapshot of(FabricState state) {
         IdempotencyTable table = state.requests();
         FabricState.Keyring keyring = state.keyring();
-        TombstoneTable tombstones = state.removed().nodes();
         return new StateSnapshot(
-                VERSION,
                 state.revision(),
                 state.time(),
+                state.uptime(),
                 state.cluster(),
                 keyring.secrets(),
                 keyring.publicKeys(),
-                keyring.sealing().equals(SealingKeyState.INITIAL) ? null : keyring.sealing(),
+                keyring.sealing(),
+                keyring.signing(),
                 List.copyOf(state.operators().values()),
                 List.copyOf(state.nodes().values()),
                 List.copyOf(state.tokens().values()),
                 state.addresses().holds().entrySet().stream()
-                        .map(cooldown -> new CooldownAddress(
-                                cooldown.getKey(),
-                                cooldown.getValue().until(),
-                                cooldown.getValue().token()))
+                        .map(hold -> new HeldAddress(
+                                hold.getKey(),
+                                hold.getValue().until(),
+                                hold.getValue().token()))
                         .toList(),
                 state.addresses().reserved().entrySet().stream()
                         .map(reservation -> new ReservedAddress(reservation.getKey(), reservation.getValue()))
@@ -121,15 +104,11 @@ record StateSnapshot(
                 table.order().values().stream()
                         .map(key -> toCompletedRequest(table, key))
                         .toList(),
-                state.audit().count(),
-                state.audit().lastHash(),
-                List.copyOf(state.audit().entries().values()),
                 state.removed().managers().entrySet().stream()
                         .map(removed -> new RemovedManager(removed.getKey(), removed.getValue()))
                         .toList(),
-                tombstones.order().isEmpty() ? null : tombstones.oldestFirst(),
-                keyring.signing().isEmpty() ? null : keyring.signing(),
-                table.uptime(),
+                state.removed().nodes().oldestFirst(),
+                AuditLogSnapshot.of(state.audit()),
                 AuditLogSnapshot.of(state.routineAudit()));
     }
 
@@ -144,10 +123,8 @@ record StateSnapshot(
     }
 
     FabricState toState() {
-
         TreePMap<Address, NodeId> leases = TreePMap.empty();
         for (Node node : nodes) {
-
             for (Address address : node.addresses()) {
                 leases = leases.plus(address, node.id());
             }
@@ -157,32 +134,30 @@ record StateSnapshot(
                 time,
                 cluster,
                 new FabricState.Keyring(
-                        TreePMap.from(secrets),
-                        TreePMap.from(publicKeys),
-                        sealing == null ? SealingKeyState.INITIAL : sealing,
-                        TreePMap.from(signing == null ? Map.of() : signing)),
+                        TreePMap.from(secrets), TreePMap.from(publicKeys), sealing, TreePMap.from(signing)),
                 operators.stream().collect(TreePMap.toTreePMap(Operator::id, operator -> operator)),
                 NodeTable.of(nodes),
                 new FabricState.RemovalHistory(
                         removedManagers.stream()
                                 .collect(TreePMap.toTreePMap(RemovedManager::id, RemovedManager::since)),
-                        TombstoneTable.of(removedNodes == null ? List.of() : removedNodes)),
+                        TombstoneTable.of(removedNodes)),
                 tokens.stream().collect(TreePMap.toTreePMap(Token::id, token -> token)),
                 addressBook(leases),
                 requestTable(),
-                new AuditLogSnapshot(auditCount, auditLast, audit).toChain(),
-                routine == null ? AuditLogHashChain.empty() : routine.toChain());
+                audit.toChain(),
+                routineAudit.toChain());
     }
 
     private AddressAllocator addressBook(TreePMap<Address, NodeId> leases) {
         return AddressAllocator.restore(
                 cluster == null ? List.of() : cluster.pools(),
                 leases,
-                resting.stream()
+                heldAddresses.stream()
                         .collect(TreePMap.toTreePMap(
-                                CooldownAddress::address,
-                                cooldown -> new AddressAllocator.AddressHold(cooldown.until(), cooldown.token()))),
-                reserved.stream().collect(TreePMap.toTreePMap(ReservedAddress::address, ReservedAddress::name)));
+                                HeldAddress::address,
+                                hold -> new AddressAllocator.AddressHold(hold.until(), hold.token()))),
+                reservedAddresses.stream()
+                        .collect(TreePMap.toTreePMap(ReservedAddress::address, ReservedAddress::name)));
     }
 
     private IdempotencyTable requestTable() {
@@ -190,9 +165,9 @@ record StateSnapshot(
         TreePMap<Long, IdempotencyTable.RequestKey> order = TreePMap.empty();
         for (CompletedRequest completed : requests) {
             var stored = new StoredOutcome(completed.fingerprint(), completed.outcome(), completed.time());
-            entries = entries.plus(completed.asked(), stored);
-            order = order.plus(completed.outcome().revision().number(), completed.asked());
+            entries = entries.plus(completed.key(), stored);
+            order = order.plus(completed.outcome().revision().number(), completed.key());
         }
-        return new IdempotencyTable(entries, order, running);
+        return new IdempotencyTable(entries, order, uptime);
     }
 }

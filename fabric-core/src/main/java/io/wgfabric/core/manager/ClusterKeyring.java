@@ -19,6 +19,7 @@ import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.replica.OfflineStateLoader;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.state.SigningKeyHandler;
 import io.wgfabric.core.state.model.FabricState;
@@ -98,7 +99,14 @@ public final class ClusterKeyring {
         TreeMap<String, Bytes> publicKeys = new TreeMap<>();
         publicKeys.put(TOKEN_KEY, Bytes.of(tokenPair.getPublic().getEncoded()));
         publicKeys.put(NETMAP_KEY, Certificates.encode(signer));
-        return new BootstrapCluster(cluster, pools, Certificates.encode(ca.certificate()), secrets, publicKeys, admin);
+        return new BootstrapCluster(
+                cluster,
+                FeatureLevels.LATEST,
+                pools,
+                Certificates.encode(ca.certificate()),
+                secrets,
+                publicKeys,
+                admin);
     }
 
     private static void seal(Map<String, Bytes> secrets, SecretCipher sealer, String name, KeyPair pair) {

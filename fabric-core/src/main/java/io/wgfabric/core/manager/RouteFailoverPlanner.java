@@ -9,7 +9,6 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.presence.NodePresenceTracker.DeviceSession;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatResponse;
@@ -135,8 +134,7 @@ public final class RouteFailoverPlanner {
 
     private List<Command> planHubBypasses() {
         boolean bypassEnabled = view.cluster()
-                .filter(cluster -> cluster.level() >= FeatureLevels.TENANTS
-                        && cluster.meshSettings().topology() == Topology.HUB)
+                .filter(cluster -> cluster.meshSettings().topology() == Topology.HUB)
                 .isPresent();
         boolean hasHealthyHub = bypassEnabled && view.routers().stream().anyMatch(this::isStableHub);
         List<Command> commands = new ArrayList<>();

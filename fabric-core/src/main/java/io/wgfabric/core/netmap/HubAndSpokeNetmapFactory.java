@@ -12,7 +12,6 @@ import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.access.PacketFilterCompiler;
 import io.wgfabric.core.access.TrafficSourceOrDestination;
 import io.wgfabric.core.netmap.Netmap.Member;
-import io.wgfabric.core.state.FeatureLevels;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -41,7 +40,7 @@ public final class HubAndSpokeNetmapFactory {
 
     private final @Nullable PacketFilterCompiler filters;
 
-    /** Null without a policy, and while an older manager may build the same netmaps with all routes. */
+    /** Null without a policy. */
     private final @Nullable SubnetRouteFilter routeFilter;
 
     private HubAndSpokeNetmapFactory(Cluster cluster, FabricStateView view) {
@@ -52,9 +51,7 @@ public final class HubAndSpokeNetmapFactory {
         Stream<TrafficSourceOrDestination> active =
                 view.nodes().stream().filter(Node::isActive).map(TrafficSourceOrDestination::of);
         filters = rules == null ? null : new PacketFilterCompiler(rules, active.toList(), cluster.pools());
-        routeFilter = rules == null || cluster.level() < FeatureLevels.MIGRATION
-                ? null
-                : new SubnetRouteFilter(rules, cluster.dns());
+        routeFilter = rules == null ? null : new SubnetRouteFilter(rules, cluster.dns());
         List<Prefix> spokeRoutes = new ArrayList<>();
         for (Node node : cluster.gateways() == null ? view.routers() : view.nodes()) {
             if (!node.isActive()) {

@@ -31,6 +31,7 @@ import io.wgfabric.core.access.PacketFilterCompiler;
 import io.wgfabric.core.access.TrafficSourceOrDestination;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.SigningKeyHandler;
 import io.wgfabric.core.state.TenantIsolationHandler;
 import java.time.Instant;
@@ -53,7 +54,10 @@ import org.jspecify.annotations.Nullable;
  * mesh all nodes share one netmap, so it is encoded and signed once and each node derives its own part. In a
  * hub-and-spoke topology each spoke gets its own ({@link HubAndSpokeNetmapFactory}), which omits the other spokes.
  *
- * <p>Fields added after the first version are null when they have their default value.
+ * <p>An agent ignores fields that it does not know, so a later release can add optional ones. If ignoring a field would
+ * let through traffic that it restricts, a netmap that has the field must also set {@code minFeatureLevel}. So must a
+ * netmap with a new kind of value in its access policy or DNS settings. Elsewhere, a new kind of value makes the netmap
+ * unreadable, so add a field instead.
  *
  * @param revision the state revision; a node rejects a netmap older than its current one
  * @param members the nodes, sorted by ID
@@ -65,6 +69,8 @@ import org.jspecify.annotations.Nullable;
  * @param rules the ACL rules, with groups expanded; null if there is no access policy and all traffic is allowed
  * @param dns null for {@link DnsSettings#DEFAULT}
  * @param gateways null if the cluster has never had a gateway
+ * @param minFeatureLevel the feature level that an agent must support to enforce this netmap; null for any. A build
+ *     that does not support it reads the access policy as empty, which denies inbound connections
  */
 public record Netmap(
         ClusterId cluster,
@@ -79,7 +85,8 @@ public record Netmap(
         @Nullable SpokeConfig spoke,
         @Nullable List<AccessRule> rules,
         @Nullable DnsSettings dns,
-        @Nullable GatewaySettings gateways) {
+        @Nullable GatewaySettings gateways,
+        @Nullable Integer minFeatureLevel) {
     /** The default MTU, as in wg-quick. It is Ethernet's 1,500 bytes minus the IPv6 and WireGuard overhead. */
     public static final int DEFAULT_MTU = 1420;
 
@@ -90,6 +97,19 @@ public record Netmap(
         members = List.copyOf(members);
         authorities = authorities == null ? null : List.copyOf(authorities);
         rules = rules == null ? null : List.copyOf(rules);
+        if (isUnsupported(minFeatureLevel)) {
+            rules = List.of();
+            spoke = spoke == null ? null : new SpokeConfig(spoke.receiver(), spoke.routes(), List.of());
+        }
+    }
+
+    static boolean isUnsupported(@Nullable Integer level) {
+        return level != null && level > FeatureLevels.LATEST;
+    }
+
+    /** Returns whether this build is too old to enforce this netmap, and therefore denies inbound connections. */
+    public boolean requiresUpgrade() {
+        return isUnsupported(minFeatureLevel);
     }
 
     public Netmap(
@@ -114,6 +134,7 @@ public record Netmap(
                 authorities,
                 topology,
                 spoke,
+                null,
                 null,
                 null,
                 null);
@@ -488,7 +509,8 @@ public record Netmap(
                 null,
                 cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(null),
                 cluster.dns().equals(DnsSettings.DEFAULT) ? null : cluster.dns(),
-                cluster.gateways());
+                cluster.gateways(),
+                null);
     }
 
     /**
@@ -537,7 +559,8 @@ public record Netmap(
                 spoke,
                 null,
                 dns,
-                gateways);
+                gateways,
+                minFeatureLevel);
     }
 
     /**
@@ -568,7 +591,8 @@ public record Netmap(
                 newSpoke,
                 newSpoke == null ? rules : null,
                 dns,
-                gateways);
+                gateways,
+                minFeatureLevel);
     }
 
     /** Returns whether a node may use this netmap. False if it was built for another node. */
@@ -625,7 +649,8 @@ public record Netmap(
                 dns,
                 gateways == null
                         ? null
-                        : new GatewaySettings(gateways.key(), gateways.host(), gateways.port(), List.of()));
+                        : new GatewaySettings(gateways.key(), gateways.host(), gateways.port(), List.of()),
+                minFeatureLevel);
     }
 
     public Netmap filterMembers(Predicate<Member> predicate) {

@@ -72,8 +72,11 @@ public final class NetmapSigner {
 
     /** Signs a netmap and returns the JWS compact serialization (RFC 7515 section 7.1). */
     public String sign(Netmap netmap) {
+        return sign(Json.mapper().writeValueAsString(netmap).getBytes(StandardCharsets.UTF_8));
+    }
+
+    String sign(byte[] payload) {
         signatureCount.increment();
-        byte[] payload = Json.mapper().writeValueAsString(netmap).getBytes(StandardCharsets.UTF_8);
         String input = header + "." + BASE64.encodeToString(payload);
         try {
             Signature signature = SignatureProviderSelector.ed25519(input.length());

@@ -1,12 +1,12 @@
 package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.SignatureProviderSelector;
 import io.wgfabric.core.crypto.TrustBundle;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -122,7 +122,7 @@ public final class NetmapVerifier {
                 throw new CryptoException(
                         "network configuration update has an invalid signature; expected signer: " + base.signer());
             }
-            return applyVerified(base, JsonRecordCodec.read(signed.payload(), NetmapDelta.class));
+            return applyVerified(base, signed.payload().getBytes(StandardCharsets.UTF_8));
         } catch (CryptoException | MissedNetmapDeltaException e) {
             throw e;
         } catch (GeneralSecurityException | RuntimeException e) {
@@ -130,7 +130,8 @@ public final class NetmapVerifier {
         }
     }
 
-    private VerifiedNetmap applyVerified(VerifiedNetmap base, NetmapDelta delta) {
+    private VerifiedNetmap applyVerified(VerifiedNetmap base, byte[] json) {
+        NetmapDelta delta = NetmapReader.readDelta(json);
         Netmap current = base.netmap();
         if (!delta.cluster().equals(cluster)) {
             throw new CryptoException("netmap delta is for a different cluster: " + delta.cluster());
@@ -148,7 +149,7 @@ public final class NetmapVerifier {
             throw new MissedNetmapDeltaException(
                     "this node missed a network configuration update after " + current.stateVersion());
         }
-        NetmapWithDigest next = base.digested().apply(delta);
+        NetmapWithDigest next = base.digested().apply(delta, json);
         if (!next.digest().equals(delta.digest())) {
             throw new MissedNetmapDeltaException("cannot update this node's netmap from " + current.stateVersion()
                     + " to " + delta.stateVersion() + ": digest mismatch after applying the delta");
@@ -177,7 +178,8 @@ public final class NetmapVerifier {
             if (!jws.verifySignature()) {
                 throw new CryptoException("network configuration was altered or forged: invalid signature");
             }
-            Netmap netmap = JsonRecordCodec.read(jws.getPayloadBytes(), Netmap.class);
+            NetmapWithDigest parsed = NetmapWithDigest.parse(jws.getPayloadBytes());
+            Netmap netmap = parsed.netmap();
             if (!netmap.cluster().equals(cluster)) {
                 throw new CryptoException("netmap is for a different cluster: " + netmap.cluster());
             }
@@ -187,7 +189,7 @@ public final class NetmapVerifier {
             if (!chainsTo(chain, trustBundleAfter(netmap, trusted))) {
                 throw new CryptoException("invalid network configuration: it does not list its signer's CA as trusted");
             }
-            return new VerifiedNetmap(NetmapWithDigest.of(netmap), chain, generation);
+            return new VerifiedNetmap(parsed, chain, generation);
         } catch (CryptoException e) {
             throw e;
         } catch (JoseException | GeneralSecurityException | RuntimeException e) {

@@ -1,8 +1,8 @@
 package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.crypto.CryptoException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import tools.jackson.core.JacksonException;
 
@@ -37,7 +37,8 @@ public record SignedNetmap(String base, List<String> deltas) {
 
     private static StateVersion unverifiedVersion(String line) {
         try {
-            return JsonRecordCodec.read(SignedNetmapDelta.parse(line).payload(), NetmapDelta.class)
+            return NetmapReader.readDelta(
+                            SignedNetmapDelta.parse(line).payload().getBytes(StandardCharsets.UTF_8))
                     .stateVersion();
         } catch (CryptoException | JacksonException e) {
             // Ignore a corrupt line.

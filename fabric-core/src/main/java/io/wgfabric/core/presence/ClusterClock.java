@@ -217,7 +217,7 @@ public final class ClusterClock implements InstantSource {
             }
         }
         try {
-            ClockMessage message = JsonRecordCodec.read(datagram, ClockMessage.class);
+            ClockMessage message = JsonRecordCodec.readTolerant(datagram, ClockMessage.class);
             Duration measured = Duration.between(monotonicClock.instant(), message.clock());
             offsets.merge(sender, measured, ClusterClock::mergeOffset);
             if (message.asks() != null) {
@@ -244,10 +244,12 @@ public final class ClusterClock implements InstantSource {
 
     /**
      * Returns the cluster's uptime, truncated to milliseconds. This is the value in the latest command plus the time
-     * elapsed since. It never advances faster than real time, regardless of wall-clock changes.
+     * elapsed since. It never advances faster than real time, regardless of wall-clock changes. It is zero until
+     * this manager has applied a command.
      */
     public synchronized Instant uptime() {
-        Instant now = monotonicClock.instant();
-        return (uptimeOffset == null ? now : now.plus(uptimeOffset)).truncatedTo(ChronoUnit.MILLIS);
+        return uptimeOffset == null
+                ? Instant.EPOCH
+                : monotonicClock.instant().plus(uptimeOffset).truncatedTo(ChronoUnit.MILLIS);
     }
 }

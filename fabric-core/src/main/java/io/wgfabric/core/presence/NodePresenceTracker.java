@@ -341,9 +341,9 @@ public final class NodePresenceTracker {
         confirmations.recordActivity(sender, now);
         PresenceGossip.Datagram datagram = PresenceGossip.decode(bytes).orElse(null);
         if (datagram instanceof PresenceGossip.Heartbeats batch) {
-            onHeartbeats(sender, batch.entries(), now);
+            onHeartbeats(sender, batch.heartbeats(), now);
         } else if (datagram instanceof PresenceGossip.TunnelReports batch) {
-            for (TunnelReportEntry entry : batch.nodes()) {
+            for (TunnelReportEntry entry : batch.tunnels()) {
                 if (isKnown(entry.node())) {
                     recordPairs(entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.pairs());
                 }

@@ -2,11 +2,10 @@ package io.wgfabric.core.presence;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.TunnelStatus;
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -16,26 +15,31 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * The datagrams in which managers share presence. They are JSON without a type field, because older managers must be
- * able to parse the kinds that they know. They drop the others.
+ * The datagrams in which managers share presence. Each is a JSON object with one field, whose name gives the kind.
+ * A manager drops a kind that it does not know, and ignores unknown fields.
  */
 final class PresenceGossip {
     private static final int HEARTBEATS_PER_DATAGRAM = 400;
     private static final int NODES_PER_DATAGRAM = 500;
-    private static final byte[] SUSPECTS_PREFIX = {'{', '"', 's', 'u'};
 
     sealed interface Datagram {}
 
-    /** Encoded as a bare array. An empty one requests all heartbeats that the receiver knows. */
-    record Heartbeats(List<HeartbeatEntry> entries) implements Datagram {
+    /** The fields of all kinds, for decoding. */
+    private record AnyDatagram(
+            @Nullable List<HeartbeatEntry> heartbeats,
+            @Nullable List<TunnelReportEntry> tunnels,
+            @Nullable List<NodeId> suspects) {}
+
+    /** An empty list requests all heartbeats that the receiver knows. */
+    record Heartbeats(List<HeartbeatEntry> heartbeats) implements Datagram {
         Heartbeats {
-            entries = List.copyOf(entries);
+            heartbeats = List.copyOf(heartbeats);
         }
     }
 
-    record TunnelReports(List<TunnelReportEntry> nodes) implements Datagram {
+    record TunnelReports(List<TunnelReportEntry> tunnels) implements Datagram {
         TunnelReports {
-            nodes = List.copyOf(nodes);
+            tunnels = List.copyOf(tunnels);
         }
     }
 
@@ -82,11 +86,11 @@ final class PresenceGossip {
     private PresenceGossip() {}
 
     static void requestHeartbeats(ReplicatedLog log) {
-        log.broadcast(Json.mapper().writeValueAsBytes(List.of()));
+        log.broadcast(JsonRecordCodec.write(new Heartbeats(List.of())));
     }
 
     static void sendHeartbeats(ReplicatedLog log, Iterator<HeartbeatEntry> entries) {
-        send(log, entries, HEARTBEATS_PER_DATAGRAM, List::copyOf);
+        send(log, entries, HEARTBEATS_PER_DATAGRAM, Heartbeats::new);
     }
 
     static void sendTunnelReports(ReplicatedLog log, Iterator<TunnelReportEntry> entries) {
@@ -99,30 +103,28 @@ final class PresenceGossip {
 
     /** Takes the entries of one datagram at a time, so that a failed broadcast leaves the others untouched. */
     private static <T> void send(
-            ReplicatedLog log, Iterator<T> entries, int limit, Function<List<T>, Object> toDatagram) {
+            ReplicatedLog log, Iterator<T> entries, int limit, Function<List<T>, Datagram> toDatagram) {
         while (entries.hasNext()) {
             List<T> batch = new ArrayList<>();
             while (batch.size() < limit && entries.hasNext()) {
                 batch.add(entries.next());
             }
-            log.broadcast(Json.mapper().writeValueAsBytes(toDatagram.apply(batch)));
+            log.broadcast(JsonRecordCodec.write(toDatagram.apply(batch)));
         }
     }
 
     /** Returns empty if the datagram is malformed or of an unknown kind. */
     static Optional<Datagram> decode(byte[] bytes) {
         try {
-            if (Arrays.mismatch(bytes, SUSPECTS_PREFIX) == SUSPECTS_PREFIX.length) {
-                return Optional.of(Json.mapper().readValue(bytes, Suspects.class));
+            AnyDatagram any = JsonRecordCodec.readTolerant(bytes, AnyDatagram.class);
+            if (any.heartbeats() != null) {
+                return Optional.of(new Heartbeats(any.heartbeats()));
             }
-            if (bytes.length > 0 && bytes[0] == '{') {
-                return Optional.of(Json.mapper().readValue(bytes, TunnelReports.class));
+            if (any.tunnels() != null) {
+                return Optional.of(new TunnelReports(any.tunnels()));
             }
-            HeartbeatEntry[] entries = Json.mapper().readValue(bytes, HeartbeatEntry[].class);
-            return entries == null || Arrays.asList(entries).contains(null)
-                    ? Optional.empty()
-                    : Optional.of(new Heartbeats(List.of(entries)));
-        } catch (JacksonException | IllegalArgumentException e) {
+            return Optional.ofNullable(any.suspects()).map(Suspects::new);
+        } catch (JacksonException e) {
             return Optional.empty();
         }
     }

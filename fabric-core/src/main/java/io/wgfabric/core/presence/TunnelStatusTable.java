@@ -25,7 +25,7 @@ final class TunnelStatusTable {
     /** The grace period for an overdue tunnel status report, in seconds. The old status is then discarded. */
     private static final int STALE_MARGIN_SECONDS = 30;
 
-    /** The lifetime of a WireGuard session (REJECT_AFTER_TIME). Older agents report expired sessions as direct. */
+    /** The lifetime of a WireGuard session (REJECT_AFTER_TIME). An older handshake does not count. */
     private static final int SESSION_SECONDS = 180;
 
     private static final int NONE = Integer.MIN_VALUE;

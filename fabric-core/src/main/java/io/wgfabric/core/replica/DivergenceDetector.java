@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A replica that is contradicted without a majority on either side is {@linkplain Verdict#DISPUTED disputed}. The
  *       only available quorum then spans conflicting states, which could give one address to two nodes. Refusing to
  *       serve gives a faulty member no new power, because it could deny that quorum by staying silent. A member that
- *       sends no fingerprints, such as an older manager, confirms neither side.
+ *       sends no fingerprints confirms neither side.
  * </ul>
  *
  * <p>{@link #receive} may be called from any thread and never blocks. {@link #check} is called by one thread at a time.

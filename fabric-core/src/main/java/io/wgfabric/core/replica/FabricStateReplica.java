@@ -23,6 +23,7 @@ import io.wgfabric.core.presence.MonotonicClock;
 import io.wgfabric.core.state.CommandRegistry;
 import io.wgfabric.core.state.FabricStateMachine;
 import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.core.state.model.IdempotencyTable;
@@ -134,11 +135,11 @@ public final class FabricStateReplica implements Fabric {
     }
 
     /**
-     * Opens a replica of the cluster state with a limit on the protocol version. Only commands up to feature level
-     * {@code supportedLevel} are supported, as in an older release.
+     * Opens a replica that supports feature levels up to {@code supportedLevel}. Tests use it to imitate another
+     * release.
      *
-     * @throws io.wgfabric.core.log.ReplicatedLogException if the stored state has a higher level; the message explains
-     *     the fix
+     * @throws io.wgfabric.core.log.ReplicatedLogException if the level of the stored state is not supported; the
+     *     message explains the fix
      */
     public static FabricStateReplica open(ReplicatedLog log, InstantSource clock, int supportedLevel) {
         FabricStateReplica fabric = new FabricStateReplica(log, clock, supportedLevel);
@@ -309,7 +310,7 @@ public final class FabricStateReplica implements Fabric {
 
     private static boolean exceedsFeatureLevel(FabricState state, Command command) {
         Cluster cluster = state.cluster();
-        return cluster != null && cluster.level() < CommandRegistry.requiredFeatureLevel(command);
+        return cluster != null && cluster.level() < command.requiredFeatureLevel();
     }
 
     private CompletionStage<CommandOutcome> checkAndAppend(
@@ -321,7 +322,7 @@ public final class FabricStateReplica implements Fabric {
             FabricState before = state;
             var dryRun = OfflineStateLoader.applyCommand(before, bytes);
             if (exceedsFeatureLevel(before, command) && dryRun.outcome() instanceof CommandOutcome.Rejected rejected) {
-                // It must stay out of the log, because an older manager halts on a command that it cannot decode.
+                // It must stay out of the log, because a manager halts on a command that it cannot decode.
                 return CompletableFuture.completedFuture(
                         new CommandOutcome.Rejected(before.revision(), rejected.rejection()));
             }
@@ -334,14 +335,12 @@ public final class FabricStateReplica implements Fabric {
     }
 
     private byte[] encode(Actor actor, RequestId request, Command command) {
-        boolean useClusterTime = hasFeatureLevel(FeatureLevels.CLUSTER_TIME);
-        Instant time = useClusterTime ? clock.clusterTime().orElse(CommandEnvelope.UNKNOWN_TIME) : clock.instant();
-        Instant uptime = useClusterTime ? clock.uptime() : null;
-        String manager = hasFeatureLevel(FeatureLevels.PRIVILEGE_SEPARATION)
-                ? log.status().self()
-                : null;
-        return StateCodec.encode(new CommandEnvelope(
-                time.truncatedTo(ChronoUnit.MILLIS), storedForm(actor), request, command, uptime, manager));
+        // The first command sets the state's time, so it cannot wait for the managers to compare their clocks.
+        Instant fallback =
+                command instanceof InternalCommand.BootstrapCluster ? clock.instant() : CommandEnvelope.UNKNOWN_TIME;
+        Instant time = clock.clusterTime().orElse(fallback).truncatedTo(ChronoUnit.MILLIS);
+        return StateCodec.encode(
+                new CommandEnvelope(time, clock.uptime(), log.status().self(), actor, request, command));
     }
 
     /**
@@ -358,16 +357,6 @@ public final class FabricStateReplica implements Fabric {
                 + current.requests().outcomes().size();
         return Optional.ofNullable(size < LARGE_STATE_THRESHOLD ? current : checkpoint)
                 .map(ReplicatedStateView::new);
-    }
-
-    /** Returns the actor in a form that every manager of the cluster can read. */
-    private Actor storedForm(Actor actor) {
-        return hasFeatureLevel(FeatureLevels.STRICT_GRANTS) ? actor : actor.withoutUser();
-    }
-
-    private boolean hasFeatureLevel(int level) {
-        Cluster cluster = state.cluster();
-        return cluster != null && cluster.level() >= level;
     }
 
     /** Evaluates a command against the up-to-date state without appending it to the log. */
@@ -422,8 +411,7 @@ public final class FabricStateReplica implements Fabric {
     }
 
     private CompletionStage<Optional<CommandOutcome>> findOutcome(Actor actor, RequestId request) {
-        IdempotencyTable.RequestKey key =
-                new IdempotencyTable.RequestKey(actor.kind(), storedForm(actor).id(), request);
+        IdempotencyTable.RequestKey key = new IdempotencyTable.RequestKey(actor.kind(), actor.id(), request);
         return barrier()
                 .thenApply(ignored ->
                         Optional.ofNullable(state.requests().find(key)).map(IdempotencyTable.StoredOutcome::outcome));
@@ -542,9 +530,7 @@ public final class FabricStateReplica implements Fabric {
         @Override
         public byte[] onProposal(String member, byte[] command) {
             CommandEnvelope envelope = StateCodec.decodeEnvelope(command);
-            return !hasFeatureLevel(FeatureLevels.PRIVILEGE_SEPARATION) || member.equals(envelope.manager())
-                    ? command
-                    : StateCodec.encode(envelope.proposedBy(member));
+            return member.equals(envelope.manager()) ? command : StateCodec.encode(envelope.proposedBy(member));
         }
 
         @Override
@@ -559,15 +545,16 @@ public final class FabricStateReplica implements Fabric {
         }
 
         /**
-         * Replaces this replica's cluster state. Halts if it needs newer software, before an unknown command can
-         * arrive.
+         * Replaces this replica's cluster state. Halts if this software does not support its feature level, before an
+         * unknown command can arrive.
          */
         private void install(FabricState newState) {
             Cluster cluster = newState.cluster();
-            if (cluster != null && cluster.level() > supportedLevel) {
-                throw new IllegalStateException("this manager's software is too old: the cluster is at feature level "
-                        + cluster.level() + ", but this manager supports only up to " + supportedLevel
-                        + "; install a newer version");
+            if (cluster != null) {
+                FeatureLevels.findIncompatibility(cluster.level(), supportedLevel)
+                        .ifPresent(reason -> {
+                            throw new IllegalStateException(reason);
+                        });
             }
             clock.advanceUptime(newState.uptime());
             if (newState.revision().number() % CHECKPOINT_INTERVAL == 0) {

@@ -15,7 +15,7 @@ import java.util.Optional;
  * a few lookups in a state of any size and is the same after replaying the log as after restoring a snapshot.
  *
  * <p>A datagram consists of the ASCII text {@code FPR1} and up to {@value #MAX_PER_DATAGRAM} fingerprints, each a
- * revision (8 bytes, big-endian) and a SHA-256 hash. Older managers drop it because it is not JSON.
+ * revision (8 bytes, big-endian) and a SHA-256 hash.
  */
 record HistoryFingerprint(Revision revision, Bytes hash) {
     static final int MAX_PER_DATAGRAM = 64;

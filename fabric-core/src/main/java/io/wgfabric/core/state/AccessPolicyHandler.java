@@ -8,7 +8,8 @@ import io.wgfabric.api.Command.SetPolicy;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.ClusterLimits;
-import io.wgfabric.api.common.TemplatedMessage;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicyVersion;
 import java.util.ArrayList;
@@ -24,8 +25,8 @@ final class AccessPolicyHandler {
 
     static CommandHandlerResult set(StateTransaction tx, SetPolicy command) {
         AccessPolicy policy = command.policy();
-        if (policy != null && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.STRICT_GRANTS)) {
-            Optional<TemplatedMessage> error = policy.inputError();
+        if (policy != null) {
+            Optional<Message> error = policy.inputError();
             if (error.isPresent()) {
                 return rejected(SUBJECT, Reason.INVALID, error.get());
             }
@@ -33,13 +34,13 @@ final class AccessPolicyHandler {
         CommandHandlerResult result = store(tx, policy);
         return result.isRejected() || command.mergeTenants() == null
                 ? result
-                : accepted(SUBJECT, "%s; confirmed that tenants may be merged", result.message());
+                : accepted(SUBJECT, MessageCode.POLICY_MERGE_CONFIRMED, result.message());
     }
 
     /** Adds a version to the policy history and makes it the active one. */
     static CommandHandlerResult store(StateTransaction tx, @Nullable AccessPolicy policy) {
         Cluster cluster = tx.requireCluster();
-        Optional<TemplatedMessage> error = policy == null ? Optional.empty() : policy.validationError();
+        Optional<Message> error = policy == null ? Optional.empty() : policy.validationError();
         if (error.isPresent()) {
             return rejected(SUBJECT, Reason.INVALID, error.get());
         }
@@ -57,8 +58,8 @@ final class AccessPolicyHandler {
         tx.cluster = cluster.withPolicies(List.copyOf(versions));
         tx.events.add(new Event.PolicySet(number));
         Object summary = policy == null
-                ? TemplatedMessage.of("no policy: all traffic is allowed")
-                : policy.rules().size() + " rules";
-        return accepted(SUBJECT, "version %s, %s", number, summary);
+                ? MessageCode.POLICY_ABSENT.with()
+                : MessageCode.POLICY_RULE_COUNT.with(policy.rules().size());
+        return accepted(SUBJECT, MessageCode.POLICY_SET, number, summary);
     }
 }

@@ -11,9 +11,10 @@ import io.wgfabric.api.Command.ReserveAddress;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressRanges;
@@ -44,7 +45,7 @@ final class AddressAllocationHandler {
     /** Adds the subnet of an imported server. Its clients use it already, so it need not be private. */
     static CommandHandlerResult addImportedPool(StateTransaction tx, Prefix pool) {
         if (AddressRanges.NON_ROUTABLE.stream().anyMatch(pool::overlaps)) {
-            return rejected(pool, Reason.INVALID, "%s is not a routable subnet", pool);
+            return rejected(pool, Reason.INVALID, MessageCode.SUBNET_NOT_ROUTABLE, pool);
         }
         return addPool(tx, new AddPool(pool), false);
     }
@@ -54,43 +55,46 @@ final class AddressAllocationHandler {
         List<Prefix> pools = new ArrayList<>(cluster.pools());
         pools.add(command.pool());
         if (pools.size() > ClusterLimits.MAX_POOLS) {
-            String template = "the cluster has reached its limit of %s address pools";
-            return rejected(command.pool(), Reason.LIMIT_REACHED, template, ClusterLimits.MAX_POOLS);
+            return rejected(
+                    command.pool(), Reason.LIMIT_REACHED, MessageCode.POOL_LIMIT_REACHED, ClusterLimits.MAX_POOLS);
         }
-        TemplatedMessage error = validatePool(command.pool(), cluster.pools(), requirePrivate);
+        Message error = validatePool(command.pool(), cluster.pools(), requirePrivate);
         if (error != null) {
             return rejected(command.pool(), Reason.INVALID, error);
         }
         for (Prefix range : AddressRanges.METADATA) {
-            if (range.overlaps(command.pool())
-                    && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.STRICT_GRANTS)) {
-                String template = "%s overlaps the cloud metadata range %s; choose another pool";
-                return rejected(command.pool(), Reason.INVALID, template, command.pool(), range);
+            if (range.overlaps(command.pool())) {
+                return rejected(
+                        command.pool(), Reason.INVALID, MessageCode.POOL_OVERLAPS_METADATA, command.pool(), range);
             }
         }
         Prefix overlappingRoute = SubnetRoutingHandler.findOverlappingRoute(tx, command.pool());
         if (overlappingRoute != null) {
-            String template = "%s overlaps the approved subnet route %s";
-            return rejected(command.pool(), Reason.ADDRESS_TAKEN, template, command.pool(), overlappingRoute);
+            return rejected(
+                    command.pool(),
+                    Reason.ADDRESS_TAKEN,
+                    MessageCode.POOL_OVERLAPS_ROUTE,
+                    command.pool(),
+                    overlappingRoute);
         }
         tx.cluster = cluster.withPools(List.copyOf(pools));
         tx.addresses = tx.addresses.withPool(command.pool());
         tx.events.add(new Event.PoolAdded(command.pool()));
-        return accepted(command.pool(), "the cluster has %s pools", pools.size());
+        return accepted(command.pool(), MessageCode.POOL_ADDED, pools.size());
     }
 
     static CommandHandlerResult removePool(StateTransaction tx, RemovePool command) {
         Prefix pool = command.pool();
         List<Prefix> remaining = new ArrayList<>(tx.requireCluster().pools());
         if (!remaining.remove(pool)) {
-            return rejected(pool, Reason.ADDRESS_UNKNOWN, "%s is not an address pool; see 'fabric ipam list'", pool);
+            return rejected(pool, Reason.ADDRESS_UNKNOWN, MessageCode.POOL_NOT_FOUND, pool);
         }
-        TemplatedMessage use = findUse(tx, pool, remaining);
+        Message use = findUse(tx, pool, remaining);
         if (use != null) {
-            return rejected(pool, Reason.ADDRESS_TAKEN, "cannot remove pool %s: %s", pool, use);
+            return rejected(pool, Reason.ADDRESS_TAKEN, MessageCode.POOL_IN_USE, pool, use);
         }
         if (remaining.isEmpty()) {
-            return rejected(pool, Reason.INVALID, "cannot remove the last pool; add another one first");
+            return rejected(pool, Reason.INVALID, MessageCode.POOL_IS_LAST);
         }
         tx.cluster = tx.requireCluster().withPools(List.copyOf(remaining));
         tx.addresses = tx.addresses.withoutPool(pool);
@@ -103,15 +107,15 @@ final class AddressAllocationHandler {
             }
         }
         AgentlessDeviceHandler.dropGatewayAddress(tx, pool);
-        return accepted(pool, "remaining pools %s", remaining);
+        return accepted(pool, MessageCode.POOL_REMOVED, remaining);
     }
 
     /** Describes something that depends on the pool, and how to end that. Returns null if the pool is unused. */
-    private static @Nullable TemplatedMessage findUse(StateTransaction tx, Prefix pool, List<Prefix> otherPools) {
+    private static @Nullable Message findUse(StateTransaction tx, Prefix pool, List<Prefix> otherPools) {
         for (Node node : tx.nodes().values()) {
             if (node.addresses().stream().anyMatch(pool::contains)) {
-                String kind = node.isDevice() ? "device" : "node";
-                return TemplatedMessage.of("%s %s has an address in it; remove the %s first", kind, node.name(), kind);
+                return (node.isDevice() ? MessageCode.POOL_USED_BY_DEVICE : MessageCode.POOL_USED_BY_NODE)
+                        .with(node.name());
             }
             // Only the hub's own host can extend its consent to another pool.
             List<Prefix> advertised = node.routing().offered();
@@ -119,39 +123,36 @@ final class AddressAllocationHandler {
                     && !node.isManager()
                     && advertised.contains(pool)
                     && Collections.disjoint(advertised, otherPools)) {
-                return TemplatedMessage.of(
-                        "hub %s advertises no other pool; run 'fabric peer advertise-routes hub' on it", node.name());
+                return MessageCode.POOL_USED_BY_HUB.with(node.name());
             }
         }
         for (Address address :
                 tx.addresses.reserved().keySet().stream().filter(pool::contains).toList()) {
             if (!GatewaySettings.RESERVED_NAME.equals(tx.addresses.reserved().get(address))) {
-                return TemplatedMessage.of(
-                        "address %s is reserved; release it with 'fabric ipam release %s'", address, address);
+                return MessageCode.POOL_USED_BY_RESERVATION.with(address, address);
             }
         }
         GatewaySettings gateways = tx.requireCluster().gateways();
         for (Address address : gateways == null ? List.<Address>of() : gateways.addresses()) {
             if (pool.contains(address) && tx.nodes().values().stream().anyMatch(Node::isDevice)) {
-                return TemplatedMessage.of("devices reach the gateways at %s; remove all devices first", address);
+                return MessageCode.POOL_USED_BY_GATEWAYS.with(address);
             }
         }
         for (Token token : tx.tokens.values()) {
             Address address = token.address();
             if (address != null && pool.contains(address) && TokenHandler.isUsable(token, tx.time)) {
-                return TemplatedMessage.of(
-                        "address %s is reserved for token %s; revoke the token first", address, token.id());
+                return MessageCode.ADDRESS_HELD_BY_TOKEN.with(address, token.id());
             }
         }
         return null;
     }
 
-    static @Nullable TemplatedMessage validatePools(List<Prefix> pools) {
+    static @Nullable Message validatePools(List<Prefix> pools) {
         if (pools.isEmpty() || pools.size() > ClusterLimits.MAX_POOLS) {
-            return TemplatedMessage.of("a cluster has 1 to %s address pools", ClusterLimits.MAX_POOLS);
+            return MessageCode.POOL_COUNT_INVALID.with(ClusterLimits.MAX_POOLS);
         }
         for (int i = 0; i < pools.size(); i++) {
-            TemplatedMessage error = validatePool(pools.get(i), pools.subList(0, i), true);
+            Message error = validatePool(pools.get(i), pools.subList(0, i), true);
             if (error != null) {
                 return error;
             }
@@ -159,27 +160,20 @@ final class AddressAllocationHandler {
         return null;
     }
 
-    private static @Nullable TemplatedMessage validatePool(Prefix pool, List<Prefix> others, boolean requirePrivate) {
+    private static @Nullable Message validatePool(Prefix pool, List<Prefix> others, boolean requirePrivate) {
         if (pool.isV4()) {
             if (requirePrivate && !AddressRanges.isPrivate(pool)) {
-                return TemplatedMessage.of(
-                        "pool %s is not private; choose one of 10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16 or"
-                                + " 100.64.0.0/10",
-                        pool);
+                return MessageCode.POOL_NOT_PRIVATE.with(pool);
             }
             if (!AddressPool.hasValidSize(pool)) {
-                return TemplatedMessage.of(
-                        "pool %s must be between a /%s and a /%s",
-                        pool, AddressPool.MIN_LENGTH_V4, AddressPool.MAX_LENGTH_V4);
+                return MessageCode.POOL_SIZE_INVALID.with(pool, AddressPool.MIN_LENGTH_V4, AddressPool.MAX_LENGTH_V4);
             }
         } else if ((requirePrivate && !UNIQUE_LOCAL_V6.contains(pool.address())) || !AddressPool.hasValidSize(pool)) {
-            return TemplatedMessage.of(
-                    "pool %s must be a unique local prefix of fd00::/8, between a /%s and a /%s",
-                    pool, AddressPool.MIN_LENGTH_V6, AddressPool.MAX_LENGTH_V6);
+            return MessageCode.POOL_NOT_UNIQUE_LOCAL.with(pool, AddressPool.MIN_LENGTH_V6, AddressPool.MAX_LENGTH_V6);
         }
         for (Prefix other : others) {
             if (pool.overlaps(other)) {
-                return TemplatedMessage.of("pools %s and %s overlap", other, pool);
+                return MessageCode.POOLS_OVERLAP.with(other, pool);
             }
         }
         return null;
@@ -189,46 +183,46 @@ final class AddressAllocationHandler {
         Address address = command.address();
         NodeName name = command.name();
         AddressAllocator allocator = tx.addresses;
-        TemplatedMessage error = allocator.checkAllocatable(address);
+        Message error = allocator.checkAllocatable(address);
         if (error != null) {
             return rejected(address, Reason.INVALID, error);
         }
         NodeName owner = allocator.reserved().get(address);
         if (owner != null && !owner.equals(name)) {
-            String template = "address %s is reserved for node %s; release it first with 'fabric ipam release %s'";
-            return addressTaken(address, template, address, owner, address);
+            return addressTaken(address, MessageCode.ADDRESS_RESERVED_FOR_OTHER_NODE, address, owner, address);
         }
         NodeId holder = allocator.leases().get(address);
         if (holder != null && !holder.equals(tx.ownerOf(name))) {
-            return addressTaken(address, "address %s belongs to node %s; choose another", address, nameOf(tx, holder));
+            return addressTaken(address, MessageCode.ADDRESS_IN_USE, address, nameOf(tx, holder));
         }
         TokenId token = allocator.holdingToken(address, tx.time);
         if (token != null) {
-            return addressTaken(address, "address %s is reserved for token %s; revoke the token first", address, token);
+            return addressTaken(address, MessageCode.ADDRESS_HELD_BY_TOKEN, address, token);
         }
         Address existing = allocator.reservedFor(name, address.isV4());
         if (existing != null && !existing.equals(address)) {
-            String template =
-                    "address %s is already reserved for node %s; release it first with 'fabric ipam release %s'";
-            return rejected(address, Reason.ADDRESS_TAKEN, template, existing, name, existing);
+            return rejected(address, Reason.ADDRESS_TAKEN, MessageCode.NODE_HAS_RESERVATION, existing, name, existing);
         }
         if (owner == null && allocator.reserved().size() >= ClusterLimits.MAX_RESERVATIONS) {
-            String template = "the cluster has reached its limit of %s reserved addresses";
-            return rejected(address, Reason.LIMIT_REACHED, template, ClusterLimits.MAX_RESERVATIONS);
+            return rejected(
+                    address,
+                    Reason.LIMIT_REACHED,
+                    MessageCode.RESERVATION_LIMIT_REACHED,
+                    ClusterLimits.MAX_RESERVATIONS);
         }
         CommandHandlerResult nameRejection = tx.ownerOf(name) == null
-                ? NameGuard.validateNotReserved(tx, address, name)
+                ? NameGuard.validateNotReserved(address, name)
                 : NameGuard.validateReferences(tx, address, Stream.of(name));
         if (nameRejection != null) {
             return nameRejection;
         }
         tx.addresses = allocator.reserve(address, name, tx.time);
         tx.events.add(new Event.AddressReserved(address, name));
-        return accepted(address, "for node %s", name);
+        return accepted(address, MessageCode.ADDRESS_RESERVED, name);
     }
 
-    private static CommandHandlerResult addressTaken(Address address, String template, Object... arguments) {
-        return rejected(address, Reason.ADDRESS_TAKEN, template, arguments);
+    private static CommandHandlerResult addressTaken(Address address, MessageCode code, Object... arguments) {
+        return rejected(address, Reason.ADDRESS_TAKEN, code, arguments);
     }
 
     private static Object nameOf(StateTransaction tx, NodeId holder) {
@@ -239,38 +233,33 @@ final class AddressAllocationHandler {
     static CommandHandlerResult release(StateTransaction tx, ReleaseAddress command) {
         Address address = command.address();
         AddressAllocator allocator = tx.addresses;
-        TemplatedMessage error = allocator.checkAllocatable(address);
+        Message error = allocator.checkAllocatable(address);
         if (error != null) {
             return rejected(address, Reason.INVALID, error);
         }
         NodeName owner = allocator.reserved().get(address);
-        if (GatewaySettings.RESERVED_NAME.equals(owner)
-                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.SITES)) {
-            return addressTaken(
-                    address, "cannot release address %s: agentless devices use it to reach the cluster", address);
+        if (GatewaySettings.RESERVED_NAME.equals(owner)) {
+            return addressTaken(address, MessageCode.RELEASE_BLOCKED_BY_GATEWAYS, address);
         }
         if (owner != null) {
             tx.addresses = allocator.unreserve(address);
             tx.events.add(new Event.AddressReleased(address));
-            return accepted(address, "it was reserved for node %s", owner);
+            return accepted(address, MessageCode.RESERVATION_RELEASED, owner);
         }
         NodeId holder = allocator.leases().get(address);
         if (holder != null) {
-            return addressTaken(
-                    address, "address %s belongs to node %s; remove the node to free it", address, nameOf(tx, holder));
+            return addressTaken(address, MessageCode.RELEASE_BLOCKED_BY_NODE, address, nameOf(tx, holder));
         }
         TokenId token = allocator.holdingToken(address, tx.time);
         if (token != null) {
-            return addressTaken(
-                    address, "address %s is reserved for token %s; revoke the token to free it", address, token);
+            return addressTaken(address, MessageCode.RELEASE_BLOCKED_BY_TOKEN, address, token);
         }
         AddressAllocator.AddressHold coolDown = allocator.activeHold(address, tx.time);
         if (coolDown == null) {
-            String template = "cannot release address %s: it is not reserved; see 'fabric ipam list'";
-            return rejected(address, Reason.ADDRESS_UNKNOWN, template, address);
+            return rejected(address, Reason.ADDRESS_UNKNOWN, MessageCode.ADDRESS_NOT_RESERVED, address);
         }
         tx.addresses = allocator.endCoolDown(address);
         tx.events.add(new Event.AddressReleased(address));
-        return accepted(address, "skipped the cool-down until %s", coolDown.until());
+        return accepted(address, MessageCode.COOL_DOWN_SKIPPED, coolDown.until());
     }
 }

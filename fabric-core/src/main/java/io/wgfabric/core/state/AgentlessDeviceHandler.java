@@ -7,10 +7,11 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -50,7 +51,7 @@ public final class AgentlessDeviceHandler {
     }
 
     static CommandHandlerResult setGateways(StateTransaction tx, InternalCommand.SetGateways command) {
-        TemplatedMessage error = validate(tx, command);
+        Message error = validate(tx, command);
         if (error != null) {
             return rejected(SUBJECT, Reason.INVALID, error);
         }
@@ -74,9 +75,10 @@ public final class AgentlessDeviceHandler {
             }
         }
         GatewaySettings shared = command.shared();
-        String imported =
-                command.devices().isEmpty() ? "" : ", " + command.devices().size() + " devices imported";
-        return accepted(SUBJECT, "%s at %s, key %s%s", command.nodes(), shared.endpoint(), shared.key(), imported);
+        Object imported = command.devices().isEmpty()
+                ? ""
+                : MessageCode.SUFFIX_DEVICES_IMPORTED.with(command.devices().size());
+        return accepted(SUBJECT, MessageCode.GATEWAYS_SET, command.nodes(), shared.endpoint(), shared.key(), imported);
     }
 
     private static void assignGateways(StateTransaction tx, List<NodeId> gateways) {
@@ -114,54 +116,36 @@ public final class AgentlessDeviceHandler {
         return tx.cluster == null ? null : tx.cluster.gateways();
     }
 
-    private static @Nullable TemplatedMessage validate(StateTransaction tx, InternalCommand.SetGateways command) {
+    private static @Nullable Message validate(StateTransaction tx, InternalCommand.SetGateways command) {
         if (command.nodes().size() > ClusterLimits.MAX_GATEWAYS) {
-            return TemplatedMessage.of(
-                    "a cluster can have at most %s gateways (nodes that agentless devices, such as"
-                            + " phones, connect to)",
-                    ClusterLimits.MAX_GATEWAYS);
+            return MessageCode.GATEWAY_LIMIT_REACHED.with(ClusterLimits.MAX_GATEWAYS);
         }
         GatewaySettings current = gatewaySettings(tx);
         if (current == null || !current.key().equals(command.shared().key())) {
             // The system actor may only create the first key, so that two racing managers cannot replace each other's
             // key.
             if (command.secret() == null || (current != null && tx.actor.kind() == Actor.Kind.SYSTEM)) {
-                return TemplatedMessage.of(
-                        "another request changed the settings for agentless devices; retry this request");
+                return MessageCode.GATEWAYS_CHANGED_CONCURRENTLY.with();
             }
             if (!command.devices().isEmpty() && countDevices(tx) > 0) {
-                return TemplatedMessage.of(
-                        "importing a WireGuard server would disconnect the existing agentless devices;"
-                                + " remove them first");
+                return MessageCode.GATEWAY_KEY_IN_USE.with();
             }
         }
         int port = command.shared().port();
         for (NodeId id : command.nodes()) {
             Node node = tx.nodes().get(id);
             if (node == null || !node.isHub()) {
-                return TemplatedMessage.of(
-                        "agentless devices, such as phones, can connect only through a hub (a node that"
-                                + " relays traffic); run 'fabric node hub %s' first",
-                        node == null ? id : node.name());
+                return MessageCode.GATEWAY_NOT_HUB.with(node == null ? id : node.name());
             }
             if (node.endpoints().mainPort() == port || node.endpoints().sparePort() == port) {
-                if (FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.MIGRATION)) {
-                    return TemplatedMessage.of(
-                            "devices need UDP port %s, which node %s uses for its own tunnels;"
-                                    + " run 'fabric peer set-port PORT' on that node with a free port",
-                            port, node.name());
-                }
-                return TemplatedMessage.of(
-                        "node %s already uses port %s for tunnels to other nodes; choose a different port for"
-                                + " agentless devices, or change the node's --wireguard-port",
-                        node.name(), port);
+                return MessageCode.GATEWAY_PORT_CONFLICT.with(port, node.name());
             }
         }
         return null;
     }
 
     /** Returns why an accepted command must be undone to keep the existing devices working, or null. */
-    static @Nullable TemplatedMessage checkGatewayChange(FabricState before, StateTransaction tx, Command command) {
+    static @Nullable Message checkGatewayChange(FabricState before, StateTransaction tx, Command command) {
         // Quarantine, token revocation and expiry always succeed.
         boolean checked = (command instanceof InternalCommand.SetGateways set && !Boolean.TRUE.equals(set.force()))
                 || command instanceof InternalCommand.ImportServer
@@ -171,18 +155,13 @@ public final class AgentlessDeviceHandler {
         GatewaySettings previous =
                 before.cluster() == null ? null : before.cluster().gateways();
         GatewaySettings next = gatewaySettings(tx);
-        if (!checked
-                || previous == null
-                || next == null
-                || !FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.MIGRATION)) {
+        if (!checked || previous == null || next == null) {
             return null;
         }
         GatewaySet after = GatewaySet.of(next, tx.nodes().values());
         return GatewaySet.of(previous, before.nodeTable().byId().values())
                 .findRegression(after)
-                .map(reason -> TemplatedMessage.of(
-                        "%s. To proceed anyway, run 'fabric device gateways %s --port %s --force'",
-                        reason, after.names(), next.port()))
+                .map(reason -> MessageCode.GATEWAY_CHANGE_NEEDS_FORCE.with(reason, after.names(), next.port()))
                 .orElse(null);
     }
 
@@ -197,14 +176,10 @@ public final class AgentlessDeviceHandler {
             return null;
         }
         if (sealingGeneration != tx.sealing.generation()) {
-            return rejected(
-                    name,
-                    Reason.SEALING_OUTDATED,
-                    "the key that encrypts the cluster's secrets was just rotated; retry the request");
+            return rejected(name, Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
         }
         if (secret.length() == 0 || secret.length() > MAX_SEALED_BYTES) {
-            return rejected(
-                    name, Reason.INVALID, "an encrypted WireGuard key must be 1 to %s bytes long", MAX_SEALED_BYTES);
+            return rejected(name, Reason.INVALID, MessageCode.SEALED_KEY_LENGTH_INVALID, MAX_SEALED_BYTES);
         }
         tx.secrets = tx.secrets.plus(name, secret);
         return null;
@@ -221,8 +196,7 @@ public final class AgentlessDeviceHandler {
         if (addresses.isEmpty()) {
             Address unused = tx.addresses.nextUnused(tx.addresses.hasPool(true));
             if (unused == null) {
-                String message = "no address is free for the gateways; add a pool with 'fabric ipam add-pool CIDR'";
-                return rejected(SUBJECT, Reason.POOL_EXHAUSTED, message);
+                return rejected(SUBJECT, Reason.POOL_EXHAUSTED, MessageCode.GATEWAY_ADDRESSES_EXHAUSTED);
             }
             addresses = List.of(unused);
         }
@@ -244,9 +218,8 @@ public final class AgentlessDeviceHandler {
     }
 
     private static boolean isNetworkAddress(StateTransaction tx, Address address) {
-        return FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.MIGRATION)
-                && tx.requireCluster().pools().stream()
-                        .anyMatch(pool -> pool.address().equals(address));
+        return tx.requireCluster().pools().stream()
+                .anyMatch(pool -> pool.address().equals(address));
     }
 
     static CommandHandlerResult add(StateTransaction tx, InternalCommand.AddDevice command) {
@@ -260,7 +233,7 @@ public final class AgentlessDeviceHandler {
         Token token = command.token() == null ? null : tx.tokens.get(command.token());
         NodeName name = JoinHandler.nameOf(id, device.name(), token);
         // An import derives names from comments and numbers the duplicates, so no operator chose them.
-        NameOrigin origin = imported && NameGuard.isEnabled(tx) ? NameOrigin.NODE : NameGuard.originOf(tx, token, name);
+        NameOrigin origin = imported ? NameOrigin.NODE : NameGuard.originOf(token, name);
         List<Address> addresses = new ArrayList<>(device.addresses());
         CommandHandlerResult rejection = Stream.<Supplier<@Nullable CommandHandlerResult>>of(
                         () -> validateToken(tx, command),
@@ -289,14 +262,16 @@ public final class AgentlessDeviceHandler {
                 new Node.KeyState(keys, null, null),
                 new Node.Connectivity(NodeEndpoints.NONE, null, NodeRoutingConfig.NONE.withGateway(initialGateway(tx))),
                 origin));
-        TemplatedMessage detail = TemplatedMessage.of(
-                "name %s, addresses %s%s", name, addresses, token == null ? "" : ", token " + token.id());
+        Message detail = MessageCode.DEVICE_ADDED.with(
+                name, addresses, token == null ? "" : MessageCode.SUFFIX_TOKEN.with(token.id()));
         if (device.routes().isEmpty()) {
             return accepted(id, detail);
         }
         CommandHandlerResult routeResult =
                 SubnetRoutingHandler.approve(tx, new Command.ApproveRoutes(id, device.routes(), device.sameSite()));
-        return routeResult.isRejected() ? routeResult : accepted(id, "%s, routes %s", detail, device.routes());
+        return routeResult.isRejected()
+                ? routeResult
+                : accepted(id, MessageCode.DEVICE_ADDED_WITH_ROUTES, detail, device.routes());
     }
 
     private static @Nullable CommandHandlerResult validateToken(
@@ -306,9 +281,7 @@ public final class AgentlessDeviceHandler {
         boolean usesDefaults = device.routes().isEmpty() && device.addresses().isEmpty();
         if (tx.actor.kind() == Actor.Kind.TOKEN
                 && !(usesDefaults && token != null && token.text().equals(tx.actor.id()))) {
-            String message = "choosing an agentless device's routes or addresses requires an operator credential,"
-                    + " not a join token";
-            return rejected(device.id(), Reason.NOT_ALLOWED, message);
+            return rejected(device.id(), Reason.NOT_ALLOWED, MessageCode.DEVICE_OPTIONS_NEED_OPERATOR);
         }
         return token == null ? null : TokenHandler.validate(tx, token, NodeRole.DEVICE);
     }
@@ -316,37 +289,26 @@ public final class AgentlessDeviceHandler {
     private static @Nullable CommandHandlerResult validate(StateTransaction tx, AgentlessDeviceSpec device) {
         GatewaySettings settings = gatewaySettings(tx);
         if (settings == null || initialGateway(tx) == null) {
-            String message = "the cluster has no gateway node for WireGuard clients to"
-                    + " connect to; set one with 'fabric device gateways NODE'";
-            return rejected(device.id(), Reason.INVALID, message);
+            return rejected(device.id(), Reason.INVALID, MessageCode.GATEWAY_MISSING);
         }
         if (settings.key().equals(device.key())) {
-            String message = "the cluster already uses the given public key; specify the device's own public key";
-            return rejected(device.id(), Reason.KEY_TAKEN, message);
+            return rejected(device.id(), Reason.KEY_TAKEN, MessageCode.DEVICE_KEY_TAKEN);
         }
-        if (tx.ownerOf(device.name()) != null
-                && tx.actor.kind() != Actor.Kind.TOKEN
-                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.MIGRATION)) {
-            return rejected(
-                    device.id(),
-                    Reason.NAME_TAKEN,
-                    "the name %s is in use; choose another, or remove its owner first",
-                    device.name());
+        if (tx.ownerOf(device.name()) != null && tx.actor.kind() != Actor.Kind.TOKEN) {
+            return rejected(device.id(), Reason.NAME_TAKEN, MessageCode.DEVICE_NAME_TAKEN, device.name());
         }
         if (countDevices(tx) >= ClusterLimits.MAX_DEVICES) {
-            String template = "the cluster has reached its limit of %s agentless devices (plain WireGuard clients)";
-            return rejected(device.id(), Reason.LIMIT_REACHED, template, ClusterLimits.MAX_DEVICES);
+            return rejected(
+                    device.id(), Reason.LIMIT_REACHED, MessageCode.DEVICE_LIMIT_REACHED, ClusterLimits.MAX_DEVICES);
         }
-        TemplatedMessage error = validateTtl(device.ttl());
+        Message error = validateTtl(device.ttl());
         error = error == null ? TokenHandler.validate(device.tags()) : error;
         return error == null ? null : rejected(device.id(), Reason.INVALID, error);
     }
 
-    static @Nullable TemplatedMessage validateTtl(@Nullable Duration ttl) {
+    static @Nullable Message validateTtl(@Nullable Duration ttl) {
         return ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(ClusterLimits.MAX_DEVICE_TTL) > 0)
-                ? TemplatedMessage.of(
-                        "a device's lifetime must be between 1 second and %s days",
-                        ClusterLimits.MAX_DEVICE_TTL.toDays())
+                ? MessageCode.DEVICE_TTL_INVALID.with(ClusterLimits.MAX_DEVICE_TTL.toDays())
                 : null;
     }
 
@@ -356,9 +318,9 @@ public final class AgentlessDeviceHandler {
      */
     private static @Nullable CommandHandlerResult lease(StateTransaction tx, AgentlessDeviceSpec device) {
         for (Address address : device.addresses()) {
-            TemplatedMessage error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
+            Message error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
             if (error != null) {
-                return rejected(device.id(), Reason.ADDRESS_TAKEN, "%s: %s", device.name(), error);
+                return rejected(device.id(), Reason.ADDRESS_TAKEN, MessageCode.DEVICE_REJECTED, device.name(), error);
             }
             tx.addresses = tx.addresses.lease(address, device.id());
         }
@@ -384,10 +346,7 @@ public final class AgentlessDeviceHandler {
     static CommandHandlerResult move(StateTransaction tx, InternalCommand.MoveDevices command) {
         Node gateway = tx.nodes().get(command.gateway());
         if (gateway == null || !gateway.isActive() || !gateway.isGateway()) {
-            return rejected(
-                    command.gateway(),
-                    Reason.NODE_WRONG_STATE,
-                    "the selected node is not an active gateway for agentless devices");
+            return rejected(command.gateway(), Reason.NODE_WRONG_STATE, MessageCode.GATEWAY_NOT_ACTIVE);
         }
         for (NodeId id : command.devices()) {
             Node device = tx.nodes().get(id);
@@ -395,6 +354,7 @@ public final class AgentlessDeviceHandler {
                 tx.updateNode(device.withRouting(device.routing().withGateway(gateway.id())));
             }
         }
-        return accepted(gateway.id(), "took over %s devices", command.devices().size());
+        return accepted(
+                gateway.id(), MessageCode.DEVICES_MOVED, command.devices().size());
     }
 }

@@ -7,7 +7,8 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.ClusterLimits;
-import io.wgfabric.api.common.TemplatedMessage;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
@@ -25,46 +26,46 @@ final class ClusterLifecycleHandler {
 
     static CommandHandlerResult bootstrap(StateTransaction tx, BootstrapCluster command) {
         if (tx.cluster != null) {
-            String template = "cluster %s is already initialized; start it with 'fabric server run'";
-            return rejected(command.cluster(), Reason.ALREADY_BOOTSTRAPPED, template, tx.cluster.id());
+            return rejected(
+                    command.cluster(), Reason.ALREADY_BOOTSTRAPPED, MessageCode.CLUSTER_EXISTS, tx.cluster.id());
         }
-        TemplatedMessage error = AddressAllocationHandler.validatePools(command.pools());
+        Message error = AddressAllocationHandler.validatePools(command.pools());
         if (error != null) {
             return rejected(command.cluster(), Reason.INVALID, error);
         }
         List<Prefix> pools = List.copyOf(command.pools());
-        tx.cluster = new Cluster(
-                command.cluster(), FIRST_EPOCH, FeatureLevels.INITIAL, pools, command.caCertificate(), tx.time);
+        tx.cluster =
+                new Cluster(command.cluster(), FIRST_EPOCH, command.level(), pools, command.caCertificate(), tx.time);
         tx.secrets = TreePMap.from(command.secrets());
         tx.publicKeys = TreePMap.from(command.publicKeys());
         tx.operators = tx.operators.plus(command.admin().id(), command.admin());
         tx.addresses = AddressAllocator.of(command.pools());
         tx.events.add(new Event.ClusterBootstrapped(command.cluster()));
-        return accepted(command.cluster(), "pools %s", command.pools());
+        return accepted(command.cluster(), MessageCode.CLUSTER_CREATED, command.pools());
     }
 
     static CommandHandlerResult recover(StateTransaction tx, RecoverCluster command) {
         Cluster cluster = tx.requireCluster();
         if (command.epoch() != cluster.epoch() + 1) {
-            String template = "cannot recover the cluster from epoch %s to %s: a recovery must increase the epoch by 1";
-            return rejected(command.survivor(), Reason.INVALID, template, cluster.epoch(), command.epoch());
+            return rejected(
+                    command.survivor(),
+                    Reason.INVALID,
+                    MessageCode.RECOVERY_EPOCH_INVALID,
+                    cluster.epoch(),
+                    command.epoch());
         }
         if (command.reason().length() > ClusterLimits.MAX_REASON_LENGTH) {
             return NodeCommandHandler.reasonTooLong(command.survivor());
         }
         Node survivor = tx.nodes().get(command.survivor());
         if (survivor != null && !(survivor.isManager() && survivor.isActive())) {
-            String template = "node %s is not an active manager; run the recovery on an active manager";
-            return rejected(survivor.id(), Reason.NODE_WRONG_STATE, template, survivor.name());
+            return rejected(
+                    survivor.id(), Reason.NODE_WRONG_STATE, MessageCode.RECOVERY_NEEDS_ACTIVE_MANAGER, survivor.name());
         }
         List<String> removedManagers = new ArrayList<>();
         for (Node node : tx.nodes().values()) {
             if (node.isManager() && !node.id().equals(command.survivor())) {
-                tx.removeNode(
-                        node,
-                        tx.render(TemplatedMessage.of(
-                                "this manager was removed during disaster recovery of the cluster: %s",
-                                command.reason())));
+                tx.removeNode(node, MessageCode.REMOVED_BY_RECOVERY.with(command.reason()));
                 removedManagers.add(node.name() + " (" + node.id() + ")");
             }
         }
@@ -72,8 +73,7 @@ final class ClusterLifecycleHandler {
         PresharedKeyHandler.deleteUnusedSecrets(tx);
         tx.cluster = cluster.withEpoch(command.epoch());
         tx.events.add(new Event.ClusterRecovered(command.epoch()));
-        String removed = removedManagers.isEmpty() ? "none" : String.join(", ", removedManagers);
-        return accepted(
-                command.survivor(), "epoch %s, removed managers %s: %s", command.epoch(), removed, command.reason());
+        Object removed = removedManagers.isEmpty() ? MessageCode.NONE : String.join(", ", removedManagers);
+        return accepted(command.survivor(), MessageCode.CLUSTER_RECOVERED, command.epoch(), removed, command.reason());
     }
 }

@@ -7,8 +7,8 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
@@ -37,10 +37,8 @@ final class ClusterTimeResetHandler {
     private ClusterTimeResetHandler() {}
 
     static CommandHandlerResult set(StateTransaction tx, CommandEnvelope envelope) {
-        if (envelope.running() == null || envelope.time().equals(CommandEnvelope.UNKNOWN_TIME)) {
-            String message =
-                    "cannot reset the cluster time until the managers have compared their clocks; retry shortly";
-            return rejected(SUBJECT, Reason.INVALID, message);
+        if (envelope.time().equals(CommandEnvelope.UNKNOWN_TIME)) {
+            return rejected(SUBJECT, Reason.INVALID, MessageCode.TIME_UNKNOWN);
         }
         Instant before = tx.time;
         Instant now = envelope.time();
@@ -51,10 +49,8 @@ final class ClusterTimeResetHandler {
             clampOtherTimes(tx, now);
         }
         tx.events.add(new Event.TimeSet(before, now, List.copyOf(releasedEarly)));
-        Object note = releasedEarly.isEmpty()
-                ? ""
-                : TemplatedMessage.of("; nodes released from quarantine too early: %s", releasedEarly);
-        return accepted(SUBJECT, "from %s to %s%s", before, now, note);
+        Object note = releasedEarly.isEmpty() ? "" : MessageCode.SUFFIX_RELEASED_EARLY.with(releasedEarly);
+        return accepted(SUBJECT, MessageCode.TIME_SET, before, now, note);
     }
 
     private static void clampNodeTimes(StateTransaction tx, Instant now, List<NodeId> releasedEarly) {
@@ -89,7 +85,7 @@ final class ClusterTimeResetHandler {
         }
         tx.removedNodes = TombstoneTable.of(tx.removedNodes.oldestFirst().stream()
                 .map(tombstone -> tombstone.removed().isAfter(now)
-                        ? new RemovedNode(tombstone.node().clampTimesTo(now), now, tombstone.cause(), tombstone.by())
+                        ? new RemovedNode(tombstone.node().clampTimesTo(now), now, tombstone.reason(), tombstone.by())
                         : tombstone)
                 .toList());
         Cluster cluster = tx.cluster;

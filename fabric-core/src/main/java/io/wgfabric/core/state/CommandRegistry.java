@@ -74,7 +74,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps each command type to its log tag, minimum feature level, required permission and handler. The tag without its
+ * Maps each command type to its log tag, required permission and handler. The tag without its
  * version is the command's name in the audit log.
  *
  * <p>A released tag never changes its meaning. A changed command gets a new tag, and the old one must remain readable.
@@ -83,182 +83,152 @@ public final class CommandRegistry {
     private static final List<CommandDefinition<?>> DEFINITIONS = List.of(
             define(
                     "bootstrap-cluster/1",
-                    1,
                     BootstrapCluster.class,
                     c -> system(c.cluster()),
                     ClusterLifecycleHandler::bootstrap),
-            define("create-token/1", 1, CreateToken.class, c -> operators(c.token()), TokenHandler::create),
-            define("revoke-token/1", 1, RevokeToken.class, c -> operators(c.token()), TokenHandler::revoke),
+            define("create-token/1", CreateToken.class, c -> operators(c.token()), TokenHandler::create),
+            define("revoke-token/1", RevokeToken.class, c -> operators(c.token()), TokenHandler::revoke),
             define(
                     "join-node/1",
-                    1,
                     JoinNode.class,
                     c -> new PermissionRequirement(c.node(), null, false, true),
                     (tx, envelope, c) -> JoinHandler.join(tx, envelope.actor(), c)),
-            define("update-node/1", 1, UpdateNode.class, c -> self(c.node()), NodeCommandHandler::update),
-            define("remove-node/1", 1, RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeCommandHandler::remove),
+            define("update-node/1", UpdateNode.class, c -> self(c.node()), NodeCommandHandler::update),
+            define("remove-node/1", RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeCommandHandler::remove),
             define(
                     "quarantine-node/1",
-                    1,
                     QuarantineNode.class,
                     c -> operators(c.node()),
                     NodeQuarantineHandler::quarantine),
-            define("release-node/1", 1, ReleaseNode.class, c -> operators(c.node()), NodeQuarantineHandler::release),
+            define("release-node/1", ReleaseNode.class, c -> operators(c.node()), NodeQuarantineHandler::release),
             define(
                     "rotate-node-key/1",
-                    1,
                     RotateNodeKey.class,
                     c -> operatorsOrSelf(c.node()),
                     KeyRotationHandler::rotate),
-            define("publish-key/1", 1, PublishKey.class, c -> self(c.node()), KeyRotationHandler::publish),
-            define("advance-rotation/1", 1, AdvanceRotation.class, c -> system(c.node()), KeyRotationHandler::advance),
+            define("publish-key/1", PublishKey.class, c -> self(c.node()), KeyRotationHandler::publish),
+            define("advance-rotation/1", AdvanceRotation.class, c -> system(c.node()), KeyRotationHandler::advance),
             define(
                     "record-refusal/1",
-                    1,
                     RecordRefusal.class,
                     c -> system(c.subject()),
                     PermissionChecker::recordRejection),
             define(
                     "raise-level/1",
-                    1,
                     RaiseLevel.class,
                     c -> system("level " + c.level()),
                     FeatureLevelUpgradeHandler::raise),
             define(
                     "recover-cluster/1",
-                    1,
                     RecoverCluster.class,
                     c -> new PermissionRequirement(
                             c.survivor(), null, false, false, Operator.AccessLevel.OPERATOR, false, true),
                     ClusterLifecycleHandler::recover),
             define(
                     "rotate-sealing-key/1",
-                    2,
                     RotateSealingKey.class,
                     c -> admins("generation " + c.generation()),
                     SealingKeyHandler::rotate),
-            define("add-pool/1", 2, AddPool.class, c -> admins(c.pool()), AddressAllocationHandler::addPool),
+            define("add-pool/1", AddPool.class, c -> admins(c.pool()), AddressAllocationHandler::addPool),
             // A manager can add a pool by importing a server, so it can also undo that.
             define(
                     "remove-pool/1",
-                    14,
                     RemovePool.class,
                     c -> admins(c.pool()).allowingManagers(),
                     AddressAllocationHandler::removePool),
             define(
                     "reserve-address/1",
-                    2,
                     ReserveAddress.class,
                     c -> operators(c.address()),
                     AddressAllocationHandler::reserve),
             define(
                     "release-address/1",
-                    2,
                     ReleaseAddress.class,
                     c -> operators(c.address()),
                     AddressAllocationHandler::release),
             define(
                     "create-operator/1",
-                    2,
                     CreateOperator.class,
-                    c -> admins(c.operator().id()),
+                    c -> admins(c.operator().id()).allowingManagers(),
                     OperatorCredentialHandler::create),
             define(
                     "revoke-operator/1",
-                    2,
                     RevokeOperator.class,
                     c -> admins(c.operator()),
                     OperatorCredentialHandler::revoke),
-            define("approve-node/1", 2, ApproveNode.class, c -> operators(c.node()), NodeCommandHandler::approve),
-            define("end-quarantine/1", 2, EndQuarantine.class, c -> system(c.node()), NodeQuarantineHandler::expire),
+            define("approve-node/1", ApproveNode.class, c -> operators(c.node()), NodeCommandHandler::approve),
+            define("end-quarantine/1", EndQuarantine.class, c -> system(c.node()), NodeQuarantineHandler::expire),
             define(
                     "rotate-signing-key/1",
-                    2,
                     RotateSigningKey.class,
                     c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
                     SigningKeyHandler::rotate),
             define(
                     "use-signing-key/1",
-                    2,
                     UseSigningKey.class,
                     c -> system(SigningKeyHandler.subject(c.key(), c.generation())),
                     SigningKeyHandler::activate),
             define(
                     "retire-signing-key/1",
-                    2,
                     RetireSigningKey.class,
                     c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
                     SigningKeyHandler::retire),
             define(
                     "set-mesh-policy/1",
-                    2,
                     SetMeshPolicy.class,
                     c -> admins("mesh"),
                     SubnetRoutingHandler::setMeshSettings),
             define(
                     "set-preshared-keys/1",
-                    2,
                     SetPresharedKeys.class,
                     c -> admins("pre-shared keys"),
                     PresharedKeyHandler::set),
-            define("set-hub/1", 2, SetHub.class, c -> operators(c.node()), SubnetRoutingHandler::setHub),
-            define("set-ipv6/1", 11, InternalCommand.SetIpv6.class, c -> self(c.node()), NodeCommandHandler::setIpv6),
-            define("offer-routes/1", 2, OfferRoutes.class, c -> self(c.node()), SubnetRoutingHandler::advertise),
-            define("approve-routes/1", 2, ApproveRoutes.class, c -> operators(c.node()), SubnetRoutingHandler::approve),
+            define("set-hub/1", SetHub.class, c -> operators(c.node()), SubnetRoutingHandler::setHub),
+            define("set-ipv6/1", InternalCommand.SetIpv6.class, c -> self(c.node()), NodeCommandHandler::setIpv6),
+            define("offer-routes/1", OfferRoutes.class, c -> self(c.node()), SubnetRoutingHandler::advertise),
+            define("approve-routes/1", ApproveRoutes.class, c -> operators(c.node()), SubnetRoutingHandler::approve),
             define(
                     "set-time/1",
-                    3,
                     SetTime.class,
                     c -> admins("time"),
                     (tx, envelope, c) -> ClusterTimeResetHandler.set(tx, envelope)),
-            define("renew-node/1", 5, RenewNode.class, c -> operators(c.node()), NodeCommandHandler::renew),
-            define(
-                    "renew-device/1",
-                    14,
-                    RenewDevice.class,
-                    c -> operators(c.device()),
-                    NodeCommandHandler::renewDevice),
-            define("rename-node/1", 5, RenameNode.class, c -> operators(c.node()), NodeCommandHandler::rename),
-            define("tag-node/1", 5, TagNode.class, c -> operators(c.node()), NodeCommandHandler::tag),
-            define("set-policy/1", 5, SetPolicy.class, c -> admins("policy"), AccessPolicyHandler::set),
+            define("renew-node/1", RenewNode.class, c -> operators(c.node()), NodeCommandHandler::renew),
+            define("renew-device/1", RenewDevice.class, c -> operators(c.device()), NodeCommandHandler::renewDevice),
+            define("rename-node/1", RenameNode.class, c -> operators(c.node()), NodeCommandHandler::rename),
+            define("tag-node/1", TagNode.class, c -> operators(c.node()), NodeCommandHandler::tag),
+            define("set-policy/1", SetPolicy.class, c -> admins("policy"), AccessPolicyHandler::set),
             define(
                     "change-dns/1",
-                    5,
                     ChangeDns.class,
                     c -> c.domain() == null ? operators("dns") : admins("dns"),
                     DnsHandler::change),
-            define("set-upstream/1", 6, SetUpstream.class, c -> admins("dns"), DnsHandler::setUpstream),
-            define("use-router/1", 7, UseRouter.class, c -> system(c.node()), SubnetRoutingHandler::activateRouter),
+            define("set-upstream/1", SetUpstream.class, c -> admins("dns"), DnsHandler::setUpstream),
+            define("use-router/1", UseRouter.class, c -> system(c.node()), SubnetRoutingHandler::activateRouter),
             define(
                     "set-gateways/1",
-                    7,
                     SetGateways.class,
                     c -> admins("gateways").allowingManagers(),
                     AgentlessDeviceHandler::setGateways),
             define(
                     "add-device/1",
-                    7,
                     AddDevice.class,
                     c -> new PermissionRequirement(c.device().id(), null, true, true),
                     AgentlessDeviceHandler::add),
             define(
                     "import-server/1",
-                    14,
                     InternalCommand.ImportServer.class,
                     c -> admins("gateways").allowingManagers(),
                     ServerImportHandler::importServer),
-            define("move-devices/1", 7, MoveDevices.class, c -> system(c.gateway()), AgentlessDeviceHandler::move),
-            define("add-tenant/1", 8, AddTenant.class, c -> admins(c.tag()), TenantIsolationHandler::add),
-            define("bypass-hub/1", 8, BypassHub.class, c -> system(c.node()), SubnetRoutingHandler::bypass),
+            define("move-devices/1", MoveDevices.class, c -> system(c.gateway()), AgentlessDeviceHandler::move),
+            define("add-tenant/1", AddTenant.class, c -> admins(c.tag()), TenantIsolationHandler::add),
+            define("bypass-hub/1", BypassHub.class, c -> system(c.node()), SubnetRoutingHandler::bypass),
             define(
                     "set-identity-provider/1",
-                    9,
                     SetIdentityProvider.class,
                     c -> admins("sign-in"),
                     OperatorCredentialHandler::setProvider),
             define(
-                    "set-identity-provider/2",
-                    13,
+                    "set-identity-provider-with-secret/1",
                     SetIdentityProviderWithSecret.class,
                     c -> admins("sign-in"),
                     OperatorCredentialHandler::setProviderWithSecret));
@@ -290,11 +260,7 @@ public final class CommandRegistry {
     }
 
     private record CommandDefinition<C extends Command>(
-            String tag,
-            int level,
-            Class<C> type,
-            Function<C, PermissionRequirement> requirement,
-            CommandHandler<C> handler) {
+            String tag, Class<C> type, Function<C, PermissionRequirement> requirement, CommandHandler<C> handler) {
         PermissionRequirement requirementFor(Command command) {
             return requirement.apply(type.cast(command));
         }
@@ -307,21 +273,16 @@ public final class CommandRegistry {
     private CommandRegistry() {}
 
     private static <C extends Command> CommandDefinition<C> define(
-            String tag,
-            int level,
-            Class<C> type,
-            Function<C, PermissionRequirement> requirement,
-            CommandHandler<C> handler) {
-        return new CommandDefinition<>(tag, level, type, requirement, handler);
+            String tag, Class<C> type, Function<C, PermissionRequirement> requirement, CommandHandler<C> handler) {
+        return new CommandDefinition<>(tag, type, requirement, handler);
     }
 
     private static <C extends Command> CommandDefinition<C> define(
             String tag,
-            int level,
             Class<C> type,
             Function<C, PermissionRequirement> requirement,
             SimpleCommandHandler<C> handler) {
-        return define(tag, level, type, requirement, (tx, envelope, command) -> handler.handle(tx, command));
+        return define(tag, type, requirement, (tx, envelope, command) -> handler.handle(tx, command));
     }
 
     private static CommandDefinition<?> definitionOf(Command command) {
@@ -370,11 +331,6 @@ public final class CommandRegistry {
     static String name(Command command) {
         String tag = definitionOf(command).tag();
         return tag.substring(0, tag.indexOf('/'));
-    }
-
-    /** Returns the minimum feature level (cluster protocol version) that the command requires. */
-    public static int requiredFeatureLevel(Command command) {
-        return Math.max(definitionOf(command).level(), command.contentFeatureLevel());
     }
 
     /** Returns the command's stable, versioned tag in the Raft log, such as {@code create-token/1}. */

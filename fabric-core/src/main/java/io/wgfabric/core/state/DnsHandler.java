@@ -9,6 +9,7 @@ import io.wgfabric.api.Command.ChangeDns;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.DnsName;
@@ -30,7 +31,7 @@ final class DnsHandler {
         List<DnsRecord> records = new ArrayList<>(cluster.dns().records());
         for (DnsName name : command.remove()) {
             if (!records.removeIf(record -> record.name().equals(name))) {
-                return rejected(SUBJECT, Reason.INVALID, "DNS record %s not found; see 'fabric dns list'", name);
+                return rejected(SUBJECT, Reason.INVALID, MessageCode.DNS_RECORD_NOT_FOUND, name);
             }
         }
         for (DnsRecord record : command.add()) {
@@ -43,7 +44,7 @@ final class DnsHandler {
             }
             NodeName host = record.host().orElse(null);
             if (host != null && tx.ownerOf(host) == null && !record.refersToAddressIn(records)) {
-                return rejected(SUBJECT, Reason.NODE_UNKNOWN, "no node named %s exists; see 'fabric node list'", host);
+                return rejected(SUBJECT, Reason.NODE_UNKNOWN, MessageCode.DNS_TARGET_NOT_FOUND, host);
             }
             if (!records.contains(record)) {
                 records.add(record);
@@ -55,64 +56,67 @@ final class DnsHandler {
             return unapproved;
         }
         if (records.size() > ClusterLimits.MAX_DNS_RECORDS) {
-            String template = "the cluster has reached its limit of %s DNS records";
-            return rejected(SUBJECT, Reason.LIMIT_REACHED, template, ClusterLimits.MAX_DNS_RECORDS);
+            return rejected(
+                    SUBJECT, Reason.LIMIT_REACHED, MessageCode.DNS_RECORD_LIMIT_REACHED, ClusterLimits.MAX_DNS_RECORDS);
         }
         int length = records.stream()
                 .mapToInt(record ->
                         record.name().text().length() + record.target().length())
                 .sum();
         if (length > ClusterLimits.MAX_DNS_CHARACTERS) {
-            String template =
-                    "the DNS records would exceed %s characters in total; remove some with 'fabric dns remove'";
-            return rejected(SUBJECT, Reason.LIMIT_REACHED, template, ClusterLimits.MAX_DNS_CHARACTERS);
+            return rejected(
+                    SUBJECT, Reason.LIMIT_REACHED, MessageCode.DNS_RECORDS_TOO_LONG, ClusterLimits.MAX_DNS_CHARACTERS);
         }
         String domain = command.domain() == null ? cluster.dns().domain() : command.domain();
         DnsSettings dns;
         try {
             dns = new DnsSettings(domain, records, cluster.dns().upstreams());
         } catch (IllegalArgumentException e) {
-            return rejected(SUBJECT, Reason.INVALID, DnsSettings.INVALID_DOMAIN);
+            return rejected(SUBJECT, Reason.INVALID, MessageCode.DNS_DOMAIN_INVALID);
         }
-        CommandHandlerResult reserved = command.domain() == null ? null : validateDomain(tx, domain);
+        CommandHandlerResult reserved = command.domain() == null ? null : validateDomain(domain);
         if (reserved != null) {
             return reserved;
         }
         tx.cluster = cluster.withDns(dns);
         tx.events.add(new Event.DnsChanged(dns));
-        String domainChange = command.domain() == null ? "" : ", domain " + command.domain();
-        return accepted(SUBJECT, "added %s, removed %s%s", command.add(), command.remove(), domainChange);
+        Object domainChange = command.domain() == null ? "" : MessageCode.SUFFIX_DOMAIN.with(command.domain());
+        List<String> added = command.add().stream()
+                .map(record -> record.name() + " " + record.target())
+                .toList();
+        return accepted(SUBJECT, MessageCode.DNS_CHANGED, added, command.remove(), domainChange);
     }
 
     static CommandHandlerResult setUpstream(StateTransaction tx, Command.SetUpstream command) {
         Cluster cluster = tx.requireCluster();
         DnsSettings.Upstream upstream = command.upstream();
-        CommandHandlerResult reserved = upstream.servers().isEmpty() ? null : validateDomain(tx, upstream.domain());
+        CommandHandlerResult reserved = upstream.servers().isEmpty() ? null : validateDomain(upstream.domain());
         if (reserved != null) {
             return reserved;
         }
         DnsSettings dns = cluster.dns().withUpstream(upstream);
         if (dns.upstreams().size() > ClusterLimits.MAX_DNS_UPSTREAMS) {
-            String template = "the cluster has reached its limit of %s private domains (domains with their own DNS"
-                    + " servers); see 'fabric dns list'";
-            return rejected(SUBJECT, Reason.LIMIT_REACHED, template, ClusterLimits.MAX_DNS_UPSTREAMS);
+            return rejected(
+                    SUBJECT,
+                    Reason.LIMIT_REACHED,
+                    MessageCode.DNS_UPSTREAM_LIMIT_REACHED,
+                    ClusterLimits.MAX_DNS_UPSTREAMS);
         }
         tx.cluster = cluster.withDns(dns);
         tx.events.add(new Event.DnsChanged(dns));
-        return accepted(SUBJECT, "%s at %s", upstream.domain(), upstream.servers());
+        return accepted(SUBJECT, MessageCode.DNS_UPSTREAM_SET, upstream.domain(), upstream.servers());
     }
 
     private static @Nullable CommandHandlerResult validateName(StateTransaction tx, NodeName name) {
-        CommandHandlerResult reserved = NameGuard.validateNotReserved(tx, SUBJECT, name);
+        CommandHandlerResult reserved = NameGuard.validateNotReserved(SUBJECT, name);
         NodeId holder = tx.ownerOf(name);
         return reserved != null || holder == null
                 ? reserved
-                : rejected(SUBJECT, Reason.NAME_TAKEN, "the name %s belongs to node %s", name, holder);
+                : rejected(SUBJECT, Reason.NAME_TAKEN, MessageCode.DNS_NAME_BELONGS_TO_NODE, name, holder);
     }
 
-    private static @Nullable CommandHandlerResult validateDomain(StateTransaction tx, String domain) {
+    private static @Nullable CommandHandlerResult validateDomain(String domain) {
         return DnsSettings.reservedDomainError(domain)
-                .filter(error -> NameGuard.isEnabled(tx))
                 .map(error -> rejected(SUBJECT, Reason.INVALID, error))
                 .orElse(null);
     }

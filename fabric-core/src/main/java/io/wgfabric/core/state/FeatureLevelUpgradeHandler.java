@@ -7,6 +7,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.node.ManagerEndpoints;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,7 @@ final class FeatureLevelUpgradeHandler {
 
     static @Nullable CommandHandlerResult validate(StateTransaction tx, Object subject, Command command) {
         Cluster cluster = tx.cluster;
-        int required = CommandRegistry.requiredFeatureLevel(command);
+        int required = command.requiredFeatureLevel();
         if (cluster == null || required <= cluster.level()) {
             return null;
         }
@@ -29,17 +30,9 @@ final class FeatureLevelUpgradeHandler {
                 subject,
                 Reason.LEVEL_TOO_LOW,
                 outdatedManagers.isEmpty()
-                        ? "this request needs feature level %s, but the cluster is still upgrading from level %s;"
-                                + " retry shortly"
-                        : "this request requires feature level (cluster protocol version) %s, but "
-                                + "the cluster is at %s; upgrade the software on these managers: %s",
-                required,
-                cluster.level(),
-                String.join(", ", outdatedManagers));
-    }
-
-    static boolean isAtLeast(StateTransaction tx, int level) {
-        return tx.cluster != null && tx.cluster.level() >= level;
+                        ? MessageCode.LEVEL_NOT_RAISED_YET.with(required, cluster.level())
+                        : MessageCode.LEVEL_NEEDS_UPGRADE.with(
+                                required, cluster.level(), String.join(", ", outdatedManagers)));
     }
 
     static @Nullable CommandHandlerResult validate(
@@ -48,26 +41,30 @@ final class FeatureLevelUpgradeHandler {
         if (cluster == null || services == null || services.maxFeatureLevel() >= cluster.level()) {
             return null;
         }
-        String template = "the cluster uses feature level %s, but this manager supports only level %s;"
-                + " install a newer version";
-        return rejected(subject, Reason.LEVEL_TOO_LOW, template, cluster.level(), services.maxFeatureLevel());
+        return rejected(
+                subject,
+                Reason.LEVEL_TOO_LOW,
+                MessageCode.MANAGER_TOO_OLD,
+                cluster.level(),
+                services.maxFeatureLevel());
     }
 
     static CommandHandlerResult raise(StateTransaction tx, InternalCommand.RaiseLevel command) {
         Cluster cluster = tx.cluster;
         if (cluster == null || command.level() <= cluster.level()) {
-            String message = "the requested feature level is already enabled in this cluster";
-            return rejected("level " + command.level(), Reason.INVALID, message);
+            return rejected("level " + command.level(), Reason.INVALID, MessageCode.LEVEL_ALREADY_REACHED);
         }
         List<String> outdatedManagers = managersBelow(tx, command.level());
         if (!outdatedManagers.isEmpty()) {
-            String template = "upgrade the managers %s first";
             return rejected(
-                    "level " + command.level(), Reason.LEVEL_TOO_LOW, template, String.join(", ", outdatedManagers));
+                    "level " + command.level(),
+                    Reason.LEVEL_TOO_LOW,
+                    MessageCode.LEVEL_BLOCKED_BY_MANAGERS,
+                    String.join(", ", outdatedManagers));
         }
         tx.cluster = cluster.withLevel(command.level());
         tx.events.add(new Event.LevelRaised(command.level()));
-        return accepted("level " + command.level(), "from level %s", cluster.level());
+        return accepted("level " + command.level(), MessageCode.LEVEL_RAISED, cluster.level());
     }
 
     private static List<String> managersBelow(StateTransaction tx, int level) {

@@ -40,6 +40,7 @@ public sealed interface InternalCommand extends Command.Internal {
     /**
      * Creates the cluster. This is the first command in every log.
      *
+     * @param level the initial feature level
      * @param pools the initial address pools; {@link Command.AddPool} adds more
      * @param caCertificate the DER-encoded CA certificate
      * @param secrets the cluster's sealed private keys by name
@@ -47,6 +48,7 @@ public sealed interface InternalCommand extends Command.Internal {
      */
     record BootstrapCluster(
             ClusterId cluster,
+            int level,
             List<Prefix> pools,
             Bytes caCertificate,
             SortedMap<String, Bytes> secrets,
@@ -107,17 +109,6 @@ public sealed interface InternalCommand extends Command.Internal {
                 boolean ephemeral) {
             this(token, role, notBefore, ttl, uses, tags, address, ephemeral, null, null, null);
         }
-
-        @Override
-        public int contentFeatureLevel() {
-            if (name != null) {
-                return FeatureLevels.STRICT_GRANTS;
-            }
-            if (role == NodeRole.DEVICE) {
-                return 7;
-            }
-            return approval == null && grace == null ? 1 : 2;
-        }
     }
 
     /**
@@ -145,11 +136,6 @@ public sealed interface InternalCommand extends Command.Internal {
             keys = keys.withGeneration(0);
             Objects.requireNonNull(endpoints);
         }
-
-        @Override
-        public int contentFeatureLevel() {
-            return endpoints.requiredFeatureLevel();
-        }
     }
 
     /** Updates the endpoints of a node and, for a manager, its service addresses. */
@@ -158,11 +144,6 @@ public sealed interface InternalCommand extends Command.Internal {
         public UpdateNode {
             Objects.requireNonNull(node);
             Objects.requireNonNull(endpoints);
-        }
-
-        @Override
-        public int contentFeatureLevel() {
-            return endpoints.requiredFeatureLevel();
         }
     }
 
@@ -361,11 +342,6 @@ public sealed interface InternalCommand extends Command.Internal {
                 List<Prefix> pools,
                 List<AgentlessDeviceSpec> devices) {
             this(shared, nodes, sealing, secret, pools, devices, null);
-        }
-
-        @Override
-        public int contentFeatureLevel() {
-            return force == null ? 1 : FeatureLevels.MIGRATION;
         }
     }
 

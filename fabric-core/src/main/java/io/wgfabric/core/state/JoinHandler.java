@@ -5,10 +5,11 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.Node;
@@ -32,7 +33,7 @@ final class JoinHandler {
     static CommandHandlerResult join(StateTransaction tx, Actor actor, JoinNode command) {
         Token token = command.token() == null ? null : tx.tokens.get(command.token());
         NodeName name = nameOf(command.node(), command.name(), token);
-        NameOrigin origin = NameGuard.originOf(tx, token, name);
+        NameOrigin origin = NameGuard.originOf(token, name);
         CommandHandlerResult rejection = validate(tx, actor, command, name, origin, token);
         if (rejection != null) {
             return rejection;
@@ -62,12 +63,12 @@ final class JoinHandler {
                 origin));
         return accepted(
                 command.node(),
-                "name %s, role %s, addresses %s%s%s",
+                MessageCode.NODE_JOINED,
                 name,
                 command.role().text(),
                 addresses,
-                token == null ? "" : ", token " + token.id(),
-                pending ? TemplatedMessage.of(", pending approval") : "");
+                token == null ? "" : MessageCode.SUFFIX_TOKEN.with(token.id()),
+                pending ? MessageCode.SUFFIX_PENDING_APPROVAL.with() : "");
     }
 
     static void consumeToken(StateTransaction tx, @Nullable Token token, NodeId node) {
@@ -81,13 +82,13 @@ final class JoinHandler {
     static Node.Status initialStatus(StateTransaction tx, @Nullable Token token, NodeName name) {
         return token != null && token.needsApproval()
                 ? new Node.Status(Node.State.PENDING, tx.time, pendingCause(tx, name), null, tx.actor)
-                : new Node.Status(Node.State.ACTIVE, tx.time, "joined", null, tx.actor);
+                : new Node.Status(Node.State.ACTIVE, tx.time, MessageCode.JOINED.with(), null, tx.actor);
     }
 
-    static String pendingCause(StateTransaction tx, NodeName name) {
-        return NameGuard.isEnabled(tx) && NameGuard.isReferenced(tx, name)
-                ? "pending approval; a policy, reservation or DNS record refers to its name"
-                : tx.render(TemplatedMessage.of("pending approval"));
+    static Message pendingCause(StateTransaction tx, NodeName name) {
+        return NameGuard.isReferenced(tx, name)
+                ? MessageCode.PENDING_WITH_PROTECTED_NAME.with()
+                : MessageCode.PENDING.with();
     }
 
     /** Returns the name of a joining node: that of its token, or else the requested name, or else its ID. */
@@ -103,21 +104,19 @@ final class JoinHandler {
             Actor actor,
             JoinNode command,
             NodeName name,
-            @Nullable NameOrigin origin,
+            NameOrigin origin,
             @Nullable Token token) {
         if (command.token() == null) {
             // The cluster has no manager only before the first join and after a restore.
             boolean isFirstManager = command.role() == NodeRole.MGMT
                     && tx.nodes().values().stream().noneMatch(Node::isManager);
             if (!isFirstManager || actor.kind() == Actor.Kind.TOKEN) {
-                String message = "a join token is required; create one with 'fabric token create'";
-                return rejected(command.node(), Reason.NOT_ALLOWED, message);
+                return rejected(command.node(), Reason.NOT_ALLOWED, MessageCode.JOIN_NEEDS_TOKEN);
             }
         } else {
             if (actor.kind() == Actor.Kind.TOKEN
                     && !actor.id().equals(command.token().text())) {
-                String message = "the token in the request differs from the token used to authenticate";
-                return rejected(command.node(), Reason.NOT_ALLOWED, message);
+                return rejected(command.node(), Reason.NOT_ALLOWED, MessageCode.JOIN_TOKEN_MISMATCH);
             }
             CommandHandlerResult tokenRejection = TokenHandler.validate(tx, command.token(), command.role());
             if (tokenRejection != null) {
@@ -125,8 +124,7 @@ final class JoinHandler {
             }
         }
         if ((command.role() == NodeRole.MGMT) != (command.services() != null)) {
-            String message = "a manager must specify its API and Raft addresses, and other nodes must omit them";
-            return rejected(command.node(), Reason.INVALID, message);
+            return rejected(command.node(), Reason.INVALID, MessageCode.JOIN_SERVICES_INVALID);
         }
         CommandHandlerResult levelRejection =
                 FeatureLevelUpgradeHandler.validate(tx, command.node(), command.services());
@@ -143,8 +141,11 @@ final class JoinHandler {
         }
         if (command.role() == NodeRole.MGMT
                 && tx.nodes().values().stream().filter(Node::isManager).count() >= ClusterLimits.MAX_MANAGERS) {
-            String template = "the cluster has reached its limit of %s managers; remove one first";
-            return rejected(command.node(), Reason.LIMIT_REACHED, template, ClusterLimits.MAX_MANAGERS);
+            return rejected(
+                    command.node(),
+                    Reason.LIMIT_REACHED,
+                    MessageCode.MANAGER_LIMIT_REACHED,
+                    ClusterLimits.MAX_MANAGERS);
         }
         return null;
     }
@@ -156,7 +157,7 @@ final class JoinHandler {
     static @Nullable CommandHandlerResult validate(
             StateTransaction tx, NodeId node, NodeName name, NodePublicKeys keys) {
         if (tx.nodes().containsKey(node)) {
-            return rejected(node, Reason.NODE_EXISTS, "this node is already a member of the cluster");
+            return rejected(node, Reason.NODE_EXISTS, MessageCode.NODE_EXISTS);
         }
         CommandHandlerResult nameRejection = NodeCommandHandler.validateName(tx, node, name);
         if (nameRejection != null) {
@@ -165,16 +166,11 @@ final class JoinHandler {
         for (InterfaceSlot interfaceSlot : InterfaceSlot.values()) {
             NodeId holder = tx.ownerOf(keys.key(interfaceSlot));
             if (holder != null) {
-                String template = "this WireGuard key belongs to node %s; each node must generate its own keys";
-                return rejected(node, Reason.KEY_TAKEN, template, holder);
+                return rejected(node, Reason.KEY_TAKEN, MessageCode.KEY_BELONGS_TO_NODE, holder);
             }
         }
         if (tx.nodes().size() >= ClusterLimits.MAX_NODES) {
-            return rejected(
-                    node,
-                    Reason.LIMIT_REACHED,
-                    "the cluster has reached its limit of %s nodes",
-                    ClusterLimits.MAX_NODES);
+            return rejected(node, Reason.LIMIT_REACHED, MessageCode.NODE_LIMIT_REACHED, ClusterLimits.MAX_NODES);
         }
         return null;
     }
@@ -188,7 +184,7 @@ final class JoinHandler {
                 continue;
             }
             if (token != null && fixed != null && fixed.isV4() == v4) {
-                TemplatedMessage error = tx.addresses.checkAvailable(fixed, name, token.id(), tx.time);
+                Message error = tx.addresses.checkAvailable(fixed, name, token.id(), tx.time);
                 if (error != null) {
                     return rejected(node, Reason.ADDRESS_TAKEN, error);
                 }
@@ -220,15 +216,13 @@ final class JoinHandler {
      */
     private static @Nullable Address formerAddress(
             StateTransaction tx, NodeName name, @Nullable Token token, boolean v4) {
-        if (token == null
-                || !token.ephemeral()
-                || !FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.NODE_LIFECYCLE)) {
+        if (token == null || !token.ephemeral()) {
             return null;
         }
         Optional<Node> predecessor = tx.removedNodes.findNewest(removed -> removed.ephemeral()
                 && token.id().equals(removed.token())
                 && removed.name().equals(name));
-        boolean selfNamed = NameGuard.originOf(tx, token, name) == NameOrigin.NODE;
+        boolean selfNamed = NameGuard.originOf(token, name) == NameOrigin.NODE;
         return predecessor.stream()
                 .flatMap(removed -> removed.addresses().stream())
                 .filter(address -> address.isV4() == v4 && tx.addresses.isCoolingDown(address, tx.time))
@@ -239,8 +233,7 @@ final class JoinHandler {
 
     private static CommandHandlerResult poolExhausted(StateTransaction tx, NodeId node, boolean v4) {
         AddressAllocator.HoldExpiry nextExpiry = tx.addresses.earliestExpiry(v4);
-        String template = "no %s address is free%s; add a pool with 'fabric ipam add-pool CIDR', or remove nodes";
-        String until = nextExpiry == null ? "" : " before " + nextExpiry.until();
-        return rejected(node, Reason.POOL_EXHAUSTED, template, v4 ? "IPv4" : "IPv6", until);
+        Object until = nextExpiry == null ? "" : MessageCode.SUFFIX_BEFORE.with(nextExpiry.until());
+        return rejected(node, Reason.POOL_EXHAUSTED, MessageCode.ADDRESSES_EXHAUSTED, v4 ? "IPv4" : "IPv6", until);
     }
 }

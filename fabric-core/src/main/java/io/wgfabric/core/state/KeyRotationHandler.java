@@ -5,7 +5,8 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.Command.RotateNodeKey;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.common.TemplatedMessage;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.KeyRotation.Phase;
@@ -34,23 +35,19 @@ final class KeyRotationHandler {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (node.isDevice()) {
-            String template = "cannot rotate the key of %s: it is an agentless device with a fixed"
-                    + " configuration file; to replace the key, remove the device and add it again";
-            return rejected(node.id(), Reason.INVALID, template, node.name());
+            return rejected(node.id(), Reason.INVALID, MessageCode.ROTATION_OF_DEVICE, node.name());
         }
         if (!node.isActive()) {
-            String template = node.isPending()
-                    ? "node %s is pending approval; approve it first"
-                    : "node %s is quarantined; release it first";
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
+            MessageCode code =
+                    node.isPending() ? MessageCode.ROTATION_OF_PENDING_NODE : MessageCode.ROTATION_OF_QUARANTINED_NODE;
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
         }
         if (node.rotation() != null) {
-            return rejected(
-                    node.id(), Reason.ROTATION_WRONG_PHASE, "node %s is already rotating its keys", node.name());
+            return rejected(node.id(), Reason.ROTATION_WRONG_PHASE, MessageCode.ROTATION_IN_PROGRESS, node.name());
         }
         setPhase(tx, node, Phase.WAITING);
         resumeWaiting(tx);
-        return accepted(node.id(), "rotation started");
+        return accepted(node.id(), MessageCode.ROTATION_STARTED);
     }
 
     static CommandHandlerResult publish(StateTransaction tx, PublishKey command) {
@@ -63,20 +60,18 @@ final class KeyRotationHandler {
             return wrongPhase(node, expectedPhase);
         }
         if (tx.ownerOf(command.key()) != null) {
-            String message = "this WireGuard key is already in use; each interface needs its own key";
-            return rejected(node.id(), Reason.KEY_TAKEN, message);
+            return rejected(node.id(), Reason.KEY_TAKEN, MessageCode.KEY_IN_USE);
         }
         Node rekeyed = node.withKeys(
                 node.keys().withKey(command.plane(), command.key(), PresharedKeyHandler.activeGeneration(tx)),
-                // Only a new main key resets the key age, so an aborted rotation does not. Feature level 1 does not
-                // record this time.
-                command.plane() == InterfaceSlot.MAIN && FeatureLevelUpgradeHandler.isAtLeast(tx, 2)
+                // Only a new main key resets the key age, so an aborted rotation does not.
+                command.plane() == InterfaceSlot.MAIN
                         ? tx.time
                         : node.keyState().since());
         setPhase(tx, rekeyed, command.plane() == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK);
         PresharedKeyHandler.deleteUnusedSecrets(tx);
         resumeWaiting(tx);
-        return accepted(node.id(), "new key for interface %s: %s", command.plane(), command.key());
+        return accepted(node.id(), MessageCode.KEY_PUBLISHED, command.plane(), command.key());
     }
 
     static CommandHandlerResult advance(StateTransaction tx, AdvanceRotation command) {
@@ -94,9 +89,9 @@ final class KeyRotationHandler {
         }
         setPhase(tx, node, next);
         resumeWaiting(tx);
-        String template = command.abort() ? "aborted in phase %s%s" : "ended phase %s%s";
+        MessageCode code = command.abort() ? MessageCode.ROTATION_ABORTED : MessageCode.ROTATION_PHASE_ENDED;
         return accepted(
-                node.id(), template, command.from(), next == null ? TemplatedMessage.of(", rotation finished") : "");
+                node.id(), code, command.from(), next == null ? MessageCode.SUFFIX_ROTATION_FINISHED.with() : "");
     }
 
     /**
@@ -152,13 +147,9 @@ final class KeyRotationHandler {
 
     private static CommandHandlerResult wrongPhase(Node node, Phase expectedPhase) {
         KeyRotation rotation = node.rotation();
-        TemplatedMessage message = rotation == null
-                ? TemplatedMessage.of(
-                        "node %s has no key rotation in progress; expected rotation phase %s",
-                        node.name(), expectedPhase)
-                : TemplatedMessage.of(
-                        "the key rotation of node %s is in phase %s, but the request expected phase %s",
-                        node.name(), rotation.phase(), expectedPhase);
+        Message message = rotation == null
+                ? MessageCode.ROTATION_NOT_IN_PROGRESS.with(node.name(), expectedPhase)
+                : MessageCode.ROTATION_WRONG_PHASE.with(node.name(), rotation.phase(), expectedPhase);
         return rejected(node.id(), Reason.ROTATION_WRONG_PHASE, message);
     }
 }

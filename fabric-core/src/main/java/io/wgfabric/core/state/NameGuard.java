@@ -3,6 +3,8 @@ package io.wgfabric.core.state;
 import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -31,56 +33,31 @@ import org.jspecify.annotations.Nullable;
 final class NameGuard {
     private NameGuard() {}
 
-    static boolean isEnabled(StateTransaction tx) {
-        return FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.STRICT_GRANTS);
-    }
-
-    static @Nullable CommandHandlerResult validateNotReserved(StateTransaction tx, Object subject, NodeName name) {
-        return isEnabled(tx) && name.isReserved() ? rejected(subject, Reason.INVALID, name.reservedError()) : null;
+    static @Nullable CommandHandlerResult validateNotReserved(Object subject, NodeName name) {
+        return name.isReserved() ? rejected(subject, Reason.INVALID, name.reservedError()) : null;
     }
 
     /** Returns who chose the name of a joining node. A node without a token is added by an operator. */
-    static @Nullable NameOrigin originOf(StateTransaction tx, @Nullable Token token, NodeName name) {
-        if (!isEnabled(tx)) {
-            return null;
-        }
+    static NameOrigin originOf(@Nullable Token token, NodeName name) {
         // A manager could approve itself, and a node cannot choose its ID.
         if (token == null || token.name() != null || token.role() == NodeRole.MGMT || NodeId.isValid(name.text())) {
             return NameOrigin.OPERATOR;
         }
-        return replacesLegacyNode(tx, token, name) ? null : NameOrigin.NODE;
-    }
-
-    /**
-     * Returns whether the name last belonged to an ephemeral node of this token that predates name origins. Such a node
-     * joins again whenever it restarts, so an upgrade would otherwise lock it out.
-     */
-    private static boolean replacesLegacyNode(StateTransaction tx, Token token, NodeName name) {
-        return token.ephemeral()
-                && holderOf(tx, name)
-                        .or(() -> tx.removedNodes.findNewest(node -> node.name().equals(name)))
-                        .filter(node -> node.nameOrigin() == null && token.id().equals(node.token()))
-                        .isPresent();
-    }
-
-    static Node approveName(StateTransaction tx, Node node) {
-        return isEnabled(tx) ? node.withNameOrigin(NameOrigin.OPERATOR) : node;
+        return NameOrigin.NODE;
     }
 
     /** Checks that a new node may take a name. A node that will await approval may ask for any name. */
     static @Nullable CommandHandlerResult validateClaim(
-            StateTransaction tx, NodeId node, NodeName name, @Nullable NameOrigin origin, @Nullable Token token) {
+            StateTransaction tx, NodeId node, NodeName name, NameOrigin origin, @Nullable Token token) {
         if (origin != NameOrigin.NODE
                 || (token != null && token.needsApproval())
                 || !(isReferenced(tx, name) || hasUsableToken(tx, name))) {
             return null;
         }
-        String advice = token == null
-                ? "import the device under another name, then use 'fabric node rename'"
-                : "choose another name, or ask for a token for this one: fabric token create --role "
-                        + token.role().text() + " --name " + name;
-        String template = "the name %s is protected because the cluster's configuration refers to it; %s";
-        return rejected(node, Reason.NOT_ALLOWED, template, name, advice);
+        Message advice = token == null
+                ? MessageCode.HINT_IMPORT_UNDER_OTHER_NAME.with()
+                : MessageCode.HINT_ASK_FOR_NAMED_TOKEN.with(token.role().text(), name);
+        return rejected(node, Reason.NOT_ALLOWED, MessageCode.NAME_PROTECTED, name, advice);
     }
 
     /** Checks that a command may add references to these names. */

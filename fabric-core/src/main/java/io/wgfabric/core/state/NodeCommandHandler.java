@@ -11,9 +11,10 @@ import io.wgfabric.api.Command.RenewNode;
 import io.wgfabric.api.Command.TagNode;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.Node;
@@ -31,7 +32,7 @@ final class NodeCommandHandler {
     private NodeCommandHandler() {}
 
     static CommandHandlerResult nodeNotFound(NodeId node) {
-        return rejected(node, Reason.NODE_UNKNOWN, "node %s not found; see 'fabric node list'", node);
+        return rejected(node, Reason.NODE_UNKNOWN, MessageCode.NODE_NOT_FOUND, node);
     }
 
     /** Approves a pending node, or the name that a node chose for itself. */
@@ -41,17 +42,16 @@ final class NodeCommandHandler {
             return nodeNotFound(command.node());
         }
         if (!node.isPending() && !(node.isActive() && node.isSelfNamed())) {
-            String template = node.isQuarantined()
-                    ? "node %s is quarantined, not pending approval; use 'fabric node release'"
-                    : "node %s is not pending approval";
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
+            MessageCode code =
+                    node.isQuarantined() ? MessageCode.APPROVAL_OF_QUARANTINED_NODE : MessageCode.NODE_NOT_PENDING;
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
         }
-        Node approved = NameGuard.approveName(tx, node);
+        Node approved = node.withNameOrigin(Node.NameOrigin.OPERATOR);
         tx.updateNode(
                 node.isPending()
-                        ? approved.withState(Node.State.ACTIVE, tx.time, "approved", null, tx.actor)
+                        ? approved.withState(Node.State.ACTIVE, tx.time, MessageCode.APPROVED.with(), null, tx.actor)
                         : approved);
-        return accepted(node.id(), "name %s", node.name());
+        return accepted(node.id(), MessageCode.NODE_NAME, node.name());
     }
 
     static CommandHandlerResult update(StateTransaction tx, UpdateNode command) {
@@ -60,8 +60,7 @@ final class NodeCommandHandler {
             return nodeNotFound(command.node());
         }
         if (node.isManager() != (command.services() != null)) {
-            String message = "API and Raft addresses are required for a manager and not allowed for a peer";
-            return rejected(node.id(), Reason.INVALID, message);
+            return rejected(node.id(), Reason.INVALID, MessageCode.NODE_SERVICES_INVALID);
         }
         CommandHandlerResult levelRejection = FeatureLevelUpgradeHandler.validate(tx, node.id(), command.services());
         if (levelRejection != null) {
@@ -70,13 +69,13 @@ final class NodeCommandHandler {
         GatewaySettings gateways = tx.requireCluster().gateways();
         if (gateways != null
                 && node.id().equals(node.routing().gateway())
-                && usesPort(command.endpoints(), gateways.port())
-                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.MIGRATION)) {
-            String template = "gateway %s listens for devices on port %s; choose another with 'fabric peer set-port'";
-            return rejected(node.id(), Reason.INVALID, template, node.name(), gateways.port());
+                && usesPort(command.endpoints(), gateways.port())) {
+            return rejected(
+                    node.id(), Reason.INVALID, MessageCode.NODE_PORT_USED_BY_DEVICES, node.name(), gateways.port());
         }
         tx.updateNode(node.withEndpoints(command.endpoints(), command.services()));
-        return accepted(node.id(), "endpoints %s", command.endpoints().addresses());
+        return accepted(
+                node.id(), MessageCode.ENDPOINTS_UPDATED, command.endpoints().addresses());
     }
 
     private static boolean usesPort(NodeEndpoints endpoints, int port) {
@@ -90,11 +89,10 @@ final class NodeCommandHandler {
         }
         Node updated = node.withIpv6Disabled(!command.enabled());
         if (updated.usableAddresses().isEmpty()) {
-            return rejected(
-                    node.id(), Reason.INVALID, "node %s has no IPv4 address; enable IPv6 on its host", node.name());
+            return rejected(node.id(), Reason.INVALID, MessageCode.NODE_NEEDS_IPV6, node.name());
         }
         tx.updateNode(updated);
-        return accepted(node.id(), "usable addresses %s", updated.usableAddresses());
+        return accepted(node.id(), MessageCode.USABLE_ADDRESSES_CHANGED, updated.usableAddresses());
     }
 
     static CommandHandlerResult remove(StateTransaction tx, RemoveNode command) {
@@ -106,15 +104,15 @@ final class NodeCommandHandler {
             return reasonTooLong(node.id());
         }
         if (isLastActiveManager(tx, node)) {
-            return lastManagerRejection(node.id(), "removed");
+            return lastManagerRejection(node.id(), MessageCode.LAST_MANAGER_REMOVAL);
         }
-        tx.removeNode(node, command.reason());
+        tx.removeNode(node, Message.text(command.reason()));
         SubnetRoutingHandler.failOverRoutes(tx, node);
         PresharedKeyHandler.deleteUnusedSecrets(tx);
         if (node.rotation() != null) {
             KeyRotationHandler.resumeWaiting(tx);
         }
-        return accepted(node.id(), "name %s: %s", node.name(), command.reason());
+        return accepted(node.id(), MessageCode.NODE_REMOVED, node.name(), command.reason());
     }
 
     /** Handles an operator's approval to renew a node's expired certificate. Resets the node's status timestamp. */
@@ -124,18 +122,15 @@ final class NodeCommandHandler {
             return nodeNotFound(command.node());
         }
         if (node.isManager()) {
-            String template = "manager %s renews its own certificate when it starts; start it with 'fabric server run'";
-            return rejected(node.id(), Reason.INVALID, template, node.name());
+            return rejected(node.id(), Reason.INVALID, MessageCode.RENEWAL_OF_MANAGER, node.name());
         }
         if (!node.isActive()) {
-            String template = node.isPending()
-                    ? "node %s is pending approval; approve it with 'fabric node approve'"
-                    : "node %s is quarantined; release it with 'fabric node release'";
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
+            MessageCode code =
+                    node.isPending() ? MessageCode.RENEWAL_OF_PENDING_NODE : MessageCode.RENEWAL_OF_QUARANTINED_NODE;
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
         }
-        tx.updateNode(
-                node.withState(Node.State.ACTIVE, tx.time, tx.render(TemplatedMessage.of("renewed")), null, tx.actor));
-        return accepted(node.id(), "name %s", node.name());
+        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, MessageCode.RENEWED.with(), null, tx.actor));
+        return accepted(node.id(), MessageCode.NODE_NAME, node.name());
     }
 
     static CommandHandlerResult renewDevice(StateTransaction tx, RenewDevice command) {
@@ -144,20 +139,21 @@ final class NodeCommandHandler {
             return nodeNotFound(command.device());
         }
         if (!device.isDevice()) {
-            return rejected(device.id(), Reason.INVALID, "%s is not a device; see 'fabric device list'", device.name());
+            return rejected(device.id(), Reason.INVALID, MessageCode.NODE_NOT_DEVICE, device.name());
         }
         Instant previous = device.expires();
         if (previous != null && !previous.isAfter(tx.time)) {
             // The leader may already have submitted the removal.
-            return rejected(device.id(), Reason.NODE_WRONG_STATE, "device %s has expired; add it again", device.name());
+            return rejected(device.id(), Reason.NODE_WRONG_STATE, MessageCode.DEVICE_EXPIRED, device.name());
         }
-        TemplatedMessage error = AgentlessDeviceHandler.validateTtl(command.ttl());
+        Message error = AgentlessDeviceHandler.validateTtl(command.ttl());
         if (error != null) {
             return rejected(device.id(), Reason.INVALID, error);
         }
         Instant expires = command.ttl() == null ? null : tx.time.plus(command.ttl());
         tx.updateNode(device.withExpiry(expires));
-        return accepted(device.id(), "name %s, expires %s", device.name(), expires == null ? "never" : expires);
+        return accepted(
+                device.id(), MessageCode.DEVICE_RENEWED, device.name(), expires == null ? MessageCode.NEVER : expires);
     }
 
     static CommandHandlerResult rename(StateTransaction tx, RenameNode command) {
@@ -168,7 +164,7 @@ final class NodeCommandHandler {
         NodeName oldName = node.name();
         NodeName name = command.name();
         if (name.equals(oldName)) {
-            return accepted(node.id(), "already named %s", name);
+            return accepted(node.id(), MessageCode.NODE_NAME_UNCHANGED, name);
         }
         CommandHandlerResult rejection = validateName(tx, node.id(), name);
         if (rejection != null) {
@@ -177,9 +173,13 @@ final class NodeCommandHandler {
         for (boolean v4 : new boolean[] {true, false}) {
             Address reservedAddress = tx.addresses.reservedFor(name, v4);
             if (reservedAddress != null) {
-                String template = "cannot rename the node: address %s is reserved for a future node named %s; release"
-                        + " it first with 'fabric ipam release %s'";
-                return rejected(node.id(), Reason.ADDRESS_TAKEN, template, reservedAddress, name, reservedAddress);
+                return rejected(
+                        node.id(),
+                        Reason.ADDRESS_TAKEN,
+                        MessageCode.RENAME_BLOCKED_BY_RESERVATION,
+                        reservedAddress,
+                        name,
+                        reservedAddress);
             }
         }
         for (boolean v4 : new boolean[] {true, false}) {
@@ -192,33 +192,30 @@ final class NodeCommandHandler {
                 tx.addresses = tx.addresses.unreserve(ownAddress).reserve(ownAddress, name, tx.time);
             }
         }
-        tx.updateNode(NameGuard.approveName(tx, node.withName(name)));
-        return accepted(node.id(), "from %s to %s", oldName, name);
+        tx.updateNode(node.withName(name).withNameOrigin(Node.NameOrigin.OPERATOR));
+        return accepted(node.id(), MessageCode.NODE_RENAMED, oldName, name);
     }
 
     static @Nullable CommandHandlerResult validateName(StateTransaction tx, NodeId node, NodeName name) {
         if (NodeId.isValid(name.text()) && !name.text().equals(node.text())) {
-            return rejected(node, Reason.INVALID, "the name %s has the format of a node ID; choose another", name);
+            return rejected(node, Reason.INVALID, MessageCode.NAME_LOOKS_LIKE_ID, name);
         }
         CommandHandlerResult reserved =
-                name.text().equals(node.text()) ? null : NameGuard.validateNotReserved(tx, node, name);
+                name.text().equals(node.text()) ? null : NameGuard.validateNotReserved(node, name);
         if (reserved != null) {
             return reserved;
         }
-        if (name.equals(GatewaySettings.RESERVED_NAME)
-                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.SITES)) {
-            return rejected(node, Reason.NAME_TAKEN, "the name %s is reserved; choose another", name);
+        if (name.equals(GatewaySettings.RESERVED_NAME)) {
+            return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_RESERVED_FOR_GATEWAYS, name);
         }
         if (DnsHandler.hasRecord(tx, name)) {
-            String template = "the name %s is used by a DNS record; remove it first with 'fabric dns remove %s'";
-            return rejected(node, Reason.NAME_TAKEN, template, name, name);
+            return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_DNS_RECORD, name, name);
         }
         NodeId owner = tx.ownerOf(name);
         if (owner == null || owner.equals(node)) {
             return null;
         }
-        String template = "the name %s belongs to node %s; choose another with --name, or remove that node first";
-        return rejected(node, Reason.NAME_TAKEN, template, name, owner);
+        return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_NODE, name, owner);
     }
 
     static CommandHandlerResult tag(StateTransaction tx, TagNode command) {
@@ -226,12 +223,12 @@ final class NodeCommandHandler {
         if (node == null) {
             return nodeNotFound(command.node());
         }
-        TemplatedMessage error = TokenHandler.validate(command.tags());
+        Message error = TokenHandler.validate(command.tags());
         if (error != null) {
             return rejected(node.id(), Reason.INVALID, error);
         }
         tx.updateNode(node.withTags(Collections.unmodifiableSortedSet(new TreeSet<>(command.tags()))));
-        return accepted(node.id(), "tags changed from %s to %s", node.tags(), command.tags());
+        return accepted(node.id(), MessageCode.TAGS_CHANGED, node.tags(), command.tags());
     }
 
     static boolean isLastActiveManager(StateTransaction tx, Node node) {
@@ -240,12 +237,11 @@ final class NodeCommandHandler {
                 && tx.nodes().values().stream().filter(activeManager).count() == 1;
     }
 
-    static CommandHandlerResult lastManagerRejection(NodeId node, String action) {
-        return rejected(node, Reason.LAST_MANAGER, "the last manager cannot be %s; add another one first", action);
+    static CommandHandlerResult lastManagerRejection(NodeId node, MessageCode code) {
+        return rejected(node, Reason.LAST_MANAGER, code);
     }
 
     static CommandHandlerResult reasonTooLong(NodeId node) {
-        return rejected(
-                node, Reason.INVALID, "the reason must be at most %s characters long", ClusterLimits.MAX_REASON_LENGTH);
+        return rejected(node, Reason.INVALID, MessageCode.REASON_TOO_LONG, ClusterLimits.MAX_REASON_LENGTH);
     }
 }

@@ -7,8 +7,9 @@ import io.wgfabric.api.Command.QuarantineNode;
 import io.wgfabric.api.Command.ReleaseNode;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.InternalCommand.EndQuarantine;
@@ -19,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that quarantine and release nodes. */
 final class NodeQuarantineHandler {
-    private static final TemplatedMessage EXPIRED_CAUSE = TemplatedMessage.of("quarantine expired");
 
     private static final Duration MIN_DURATION = Duration.ofSeconds(1);
 
@@ -37,41 +37,42 @@ final class NodeQuarantineHandler {
         if (period != null
                 && (period.compareTo(MIN_DURATION) < 0
                         || period.compareTo(ClusterLimits.MAX_QUARANTINE_DURATION) > 0)) {
-            String template = "the quarantine duration must be between 1 second and %s days";
-            return rejected(node.id(), Reason.INVALID, template, ClusterLimits.MAX_QUARANTINE_DURATION.toDays());
+            return rejected(
+                    node.id(),
+                    Reason.INVALID,
+                    MessageCode.QUARANTINE_DURATION_INVALID,
+                    ClusterLimits.MAX_QUARANTINE_DURATION.toDays());
         }
         if (node.isPending()) {
-            String template = "node %s is pending approval and cannot be quarantined; remove it instead";
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, MessageCode.QUARANTINE_OF_PENDING_NODE, node.name());
         }
         if (node.isQuarantined() && node.status().until() == null) {
-            String template = "node %s is already quarantined: %s";
             return rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
-                    template,
+                    MessageCode.NODE_ALREADY_QUARANTINED,
                     node.name(),
-                    node.status().cause());
+                    node.status().reason());
         }
         if (NodeCommandHandler.isLastActiveManager(tx, node)) {
-            return NodeCommandHandler.lastManagerRejection(node.id(), "quarantined");
+            return NodeCommandHandler.lastManagerRejection(node.id(), MessageCode.LAST_MANAGER_QUARANTINE);
         }
         Instant until = period == null ? null : tx.time.plus(period).truncatedTo(ChronoUnit.MILLIS);
-        applyQuarantine(tx, node, command.reason(), until);
+        applyQuarantine(tx, node, Message.text(command.reason()), until);
         if (node.rotation() != null) {
             KeyRotationHandler.resumeWaiting(tx);
         }
         return until == null
-                ? accepted(node.id(), "%s", command.reason())
-                : accepted(node.id(), "%s; until %s", command.reason(), until);
+                ? accepted(node.id(), MessageCode.TEXT, command.reason())
+                : accepted(node.id(), MessageCode.QUARANTINED_UNTIL, command.reason(), until);
     }
 
     /**
      * Blocks network access for all nodes that joined with the given token. This quarantine does not expire. Returns
-     * the text for the audit log. Scans all nodes only if this aborts a key rotation.
+     * the message for the audit log. Scans all nodes only if this aborts a key rotation.
      */
-    static TemplatedMessage quarantineJoinedNodes(StateTransaction tx, Token token) {
-        String reason = "its token " + token.id() + " was revoked";
+    static Message quarantineJoinedNodes(StateTransaction tx, Token token) {
+        Message reason = MessageCode.QUARANTINED_WITH_TOKEN.with(token.id());
         int count = 0;
         boolean skippedLastManager = false;
         boolean abortedRotation = false;
@@ -91,11 +92,11 @@ final class NodeQuarantineHandler {
         if (abortedRotation) {
             KeyRotationHandler.resumeWaiting(tx);
         }
-        return TemplatedMessage.of(
-                "quarantined %s nodes%s", count, skippedLastManager ? ", but not the last manager" : "");
+        return MessageCode.NODES_QUARANTINED.with(
+                count, skippedLastManager ? MessageCode.SUFFIX_LAST_MANAGER_SKIPPED : "");
     }
 
-    private static void applyQuarantine(StateTransaction tx, Node node, String reason, @Nullable Instant until) {
+    private static void applyQuarantine(StateTransaction tx, Node node, Message reason, @Nullable Instant until) {
         tx.updateNode(node.withRotation(null).withState(Node.State.QUARANTINED, tx.time, reason, until, tx.actor));
         SubnetRoutingHandler.failOverRoutes(tx, node);
     }
@@ -106,19 +107,18 @@ final class NodeQuarantineHandler {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (!node.isQuarantined()) {
-            String template = node.isPending()
-                    ? "node %s is pending approval, not quarantined; use 'fabric node approve'"
-                    : "node %s is not quarantined";
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
+            MessageCode code =
+                    node.isPending() ? MessageCode.RELEASE_OF_PENDING_NODE : MessageCode.NODE_NOT_QUARANTINED;
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
         }
         if (node.isSelfNamed() && NameGuard.isReferenced(tx, node.name())) {
             // The node was quarantined while it was pending, and its name still needs approval.
             tx.updateNode(node.withState(
                     Node.State.PENDING, tx.time, JoinHandler.pendingCause(tx, node.name()), null, tx.actor));
         } else {
-            activate(tx, node, "released");
+            activate(tx, node, MessageCode.RELEASED);
         }
-        return accepted(node.id(), "");
+        return accepted(node.id(), MessageCode.EMPTY);
     }
 
     static CommandHandlerResult expire(StateTransaction tx, EndQuarantine command) {
@@ -129,19 +129,22 @@ final class NodeQuarantineHandler {
         if (!node.isQuarantined()
                 || !command.until().equals(node.status().until())
                 || tx.time.isBefore(command.until())) {
-            String template = "node %s has no quarantine that expired at %s";
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name(), command.until());
+            return rejected(
+                    node.id(),
+                    Reason.NODE_WRONG_STATE,
+                    MessageCode.QUARANTINE_NOT_EXPIRED,
+                    node.name(),
+                    command.until());
         }
-        activate(tx, node, tx.render(EXPIRED_CAUSE));
-        return accepted(node.id(), "quarantined for: %s", node.status().cause());
+        activate(tx, node, MessageCode.QUARANTINE_EXPIRED);
+        return accepted(node.id(), MessageCode.QUARANTINE_ENDED, node.status().reason());
     }
 
     static boolean hasExpiredCause(Node node) {
-        String cause = node.status().cause();
-        return cause.equals(EXPIRED_CAUSE.toString()) || cause.equals(LegacyMessageTemplates.render(EXPIRED_CAUSE));
+        return node.status().reason().equals(MessageCode.QUARANTINE_EXPIRED.with());
     }
 
-    private static void activate(StateTransaction tx, Node node, String cause) {
-        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, cause, null, tx.actor));
+    private static void activate(StateTransaction tx, Node node, MessageCode cause) {
+        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, cause.with(), null, tx.actor));
     }
 }

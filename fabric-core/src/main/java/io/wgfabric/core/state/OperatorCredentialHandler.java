@@ -9,6 +9,7 @@ import io.wgfabric.api.Command.RevokeOperator;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
@@ -23,20 +24,21 @@ final class OperatorCredentialHandler {
     static CommandHandlerResult create(StateTransaction tx, CreateOperator command) {
         Operator operator = command.operator();
         if (!operator.name().chars().allMatch(c -> c > ' ' && c < 0x7f)) {
-            String template = "an operator name must be 1 to %s printable characters without spaces";
-            return rejected(operator.id(), Reason.INVALID, template, ClusterLimits.MAX_TAG_LENGTH);
+            return rejected(
+                    operator.id(), Reason.INVALID, MessageCode.OPERATOR_NAME_INVALID, ClusterLimits.MAX_TAG_LENGTH);
         }
         if (tx.operators.containsKey(operator.id())) {
-            String message = "an operator credential with the same ID already exists; generate a new credential";
-            return rejected(operator.id(), Reason.OPERATOR_EXISTS, message);
+            return rejected(operator.id(), Reason.OPERATOR_EXISTS, MessageCode.OPERATOR_ID_TAKEN);
         }
         if (tx.operators.values().stream().anyMatch(other -> other.name().equals(operator.name()))) {
-            String template = "operator %s already exists; choose another name, or revoke that operator first";
-            return rejected(operator.id(), Reason.OPERATOR_EXISTS, template, operator.name());
+            return rejected(operator.id(), Reason.OPERATOR_EXISTS, MessageCode.OPERATOR_NAME_TAKEN, operator.name());
         }
         if (tx.operators.size() >= ClusterLimits.MAX_OPERATORS) {
-            String template = "the cluster has reached its limit of %s operators; revoke one first";
-            return rejected(operator.id(), Reason.LIMIT_REACHED, template, ClusterLimits.MAX_OPERATORS);
+            return rejected(
+                    operator.id(),
+                    Reason.LIMIT_REACHED,
+                    MessageCode.OPERATOR_LIMIT_REACHED,
+                    ClusterLimits.MAX_OPERATORS);
         }
         tx.operators = tx.operators.plus(operator.id(), operator);
         tx.events.add(new Event.OperatorCreated(operator.id()));
@@ -49,19 +51,17 @@ final class OperatorCredentialHandler {
             removeClientSecret(tx);
         } else if (!provider.isSameClient(tx.requireCluster().provider())
                 || SetIdentityProviderWithSecret.findSecret(tx.secrets).isEmpty()) {
-            String message =
-                    "no client secret is stored for this issuer, CA and client; supply one, or omit clientAuthMethod";
-            return rejected("sign-in", Reason.INVALID, message);
+            return rejected("sign-in", Reason.INVALID, MessageCode.CLIENT_SECRET_MISSING);
         }
         return storeProvider(tx, provider);
     }
 
     static CommandHandlerResult setProviderWithSecret(StateTransaction tx, SetIdentityProviderWithSecret command) {
         if (command.sealing() != tx.sealing.generation()) {
-            return rejected("sign-in", Reason.SEALING_OUTDATED, "the sealing key was just rotated; retry the request");
+            return rejected("sign-in", Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
         }
         if (!SealingKeyHandler.haveValidLengths(List.of(command.secret()))) {
-            return rejected("sign-in", Reason.INVALID, "the encrypted client secret is empty or too long");
+            return rejected("sign-in", Reason.INVALID, MessageCode.CLIENT_SECRET_LENGTH_INVALID);
         }
         removeClientSecret(tx);
         tx.secrets = tx.secrets.plus(SetIdentityProviderWithSecret.secretName(command.secretId()), command.secret());
@@ -76,23 +76,21 @@ final class OperatorCredentialHandler {
         tx.cluster = tx.requireCluster().withProvider(provider);
         tx.events.add(new Event.IdentityProviderSet());
         return provider == null
-                ? accepted("sign-in", "no provider")
-                : accepted("sign-in", "%s, roles %s", provider.issuer(), provider.roles());
+                ? accepted("sign-in", MessageCode.PROVIDER_REMOVED)
+                : accepted("sign-in", MessageCode.PROVIDER_SET, provider.issuer(), provider.roles());
     }
 
     static CommandHandlerResult revoke(StateTransaction tx, RevokeOperator command) {
         Operator operator = tx.operators.get(command.operator());
         if (operator == null) {
-            String template = "operator %s not found; see 'fabric operator list'";
-            return rejected(command.operator(), Reason.OPERATOR_UNKNOWN, template, command.operator());
+            return rejected(
+                    command.operator(), Reason.OPERATOR_UNKNOWN, MessageCode.OPERATOR_NOT_FOUND, command.operator());
         }
         long admins = tx.operators.values().stream()
                 .filter(other -> other.access() == AccessLevel.ADMIN)
                 .count();
         if (operator.access() == AccessLevel.ADMIN && admins == 1) {
-            String template =
-                    "%s is the last admin; create another one first: fabric operator create NAME --role admin";
-            return rejected(operator.id(), Reason.LAST_ADMIN, template, operator.name());
+            return rejected(operator.id(), Reason.LAST_ADMIN, MessageCode.LAST_ADMIN, operator.name());
         }
         tx.operators = tx.operators.minus(operator.id());
         tx.events.add(new Event.OperatorRevoked(operator.id()));
@@ -101,6 +99,6 @@ final class OperatorCredentialHandler {
 
     private static CommandHandlerResult acceptedFor(Operator operator) {
         String role = operator.access().text();
-        return accepted(operator.id(), "name %s, role %s", operator.name(), role);
+        return accepted(operator.id(), MessageCode.OPERATOR_NAME_AND_ROLE, operator.name(), role);
     }
 }

@@ -6,6 +6,7 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
@@ -13,7 +14,6 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,27 +80,19 @@ final class PermissionChecker {
 
     static CommandHandlerResult check(StateTransaction tx, Actor actor, Command command) {
         PermissionRequirement baseRequirement = CommandRegistry.requirement(command);
-        boolean admitsManager = FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
-                && admitsManager(tx, command);
-        boolean allowsManagers = command instanceof Command.CreateOperator
-                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.NODE_LIFECYCLE);
-        PermissionRequirement requirement = admitsManager
-                ? baseRequirement.requiringAdmin()
-                : allowsManagers ? baseRequirement.allowingManagers() : baseRequirement;
+        PermissionRequirement requirement =
+                admitsManager(tx, command) ? baseRequirement.requiringAdmin() : baseRequirement;
         boolean bootstrap = command instanceof InternalCommand.BootstrapCluster;
         if (tx.cluster == null && !bootstrap) {
-            return rejected(
-                    requirement.subject(), Reason.NOT_BOOTSTRAPPED, "there is no cluster yet: fabric server init");
+            return rejected(requirement.subject(), Reason.NOT_BOOTSTRAPPED, MessageCode.CLUSTER_MISSING);
         }
         if (isAllowed(tx, actor, requirement)) {
             CommandHandlerResult levelRejection =
                     FeatureLevelUpgradeHandler.validate(tx, requirement.subject(), command);
-            return levelRejection == null ? accepted(requirement.subject(), "") : levelRejection;
+            return levelRejection == null ? accepted(requirement.subject(), MessageCode.EMPTY) : levelRejection;
         }
-        String message = admitsManager
-                ? "only an admin can admit managers, because managers hold the cluster's keys"
-                : "permission denied: this credential is not allowed to perform this operation";
-        return rejected(requirement.subject(), Reason.NOT_ALLOWED, message);
+        MessageCode code = admitsManager(tx, command) ? MessageCode.MANAGER_NEEDS_ADMIN : MessageCode.PERMISSION_DENIED;
+        return rejected(requirement.subject(), Reason.NOT_ALLOWED, code);
     }
 
     /** Returns whether the actor of the current command has the rights of an admin. */
@@ -111,7 +103,7 @@ final class PermissionChecker {
     static CommandHandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRefusal command) {
         tx.events.add(new Event.RefusalRecorded());
         String reason = command.reason().slug();
-        return accepted(command.subject(), "rejected %s times: %s", command.count(), reason);
+        return accepted(command.subject(), MessageCode.REQUESTS_REJECTED, command.count(), reason);
     }
 
     private static boolean admitsManager(StateTransaction tx, Command command) {
@@ -130,8 +122,7 @@ final class PermissionChecker {
             case SYSTEM -> true;
             case APPLICATION -> !requirement.systemOnly();
             case OPERATOR -> requirement.operators() && isOperator(tx, actor.id(), requirement.access());
-            case PERSON ->
-                requirement.operators() && isUser(tx, actor.withoutUser().id(), requirement.access());
+            case PERSON -> requirement.operators() && isUser(tx, actor.user(), requirement.access());
             case MANAGER -> isSelf(actor, requirement) || (requirement.managers() && isActiveManager(tx, actor.id()));
             case PEER -> isSelf(actor, requirement);
             case TOKEN -> requirement.tokens();
@@ -151,11 +142,11 @@ final class PermissionChecker {
      * Returns whether a signed-in user has the required access level. Users are not stored in the state, so this trusts
      * the manager that verified the provider's token.
      */
-    private static boolean isUser(StateTransaction tx, String id, AccessLevel minAccess) {
+    private static boolean isUser(StateTransaction tx, Actor.@Nullable User user, AccessLevel minAccess) {
         return tx.cluster != null
                 && tx.cluster.provider() != null
-                && Stream.of(AccessLevel.values())
-                        .anyMatch(access -> access.compareTo(minAccess) >= 0 && id.startsWith(access.text() + ":"));
+                && user != null
+                && user.access().compareTo(minAccess) >= 0;
     }
 
     private static boolean isActiveManager(StateTransaction tx, String id) {

@@ -7,6 +7,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodePublicKeys;
@@ -38,21 +39,19 @@ public final class PresharedKeyHandler {
         boolean enable = secret != null;
         if (enable == current.on()) {
             tx.events.add(new Event.PresharedKeysSet(current));
-            return accepted(subject, enable ? "already enabled" : "already disabled");
+            return accepted(subject, enable ? MessageCode.ALREADY_ENABLED : MessageCode.ALREADY_DISABLED);
         }
         int expectedGeneration = enable ? current.generation() + 1 : current.generation();
         if (command.generation() != expectedGeneration) {
-            String template = "another request changed the pre-shared keys (now at version %s); retry this request";
-            return rejected(subject, Reason.SEALING_OUTDATED, template, current.generation());
+            return rejected(
+                    subject, Reason.SEALING_OUTDATED, MessageCode.PSK_CHANGED_CONCURRENTLY, current.generation());
         }
         if (secret != null) {
             if (command.sealing() != tx.sealing.generation()) {
-                String message = "the key that encrypts the cluster's secrets was just rotated; retry the request";
-                return rejected(subject, Reason.SEALING_OUTDATED, message);
+                return rejected(subject, Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
             }
             if (secret.length() == 0 || secret.length() > MAX_BYTES) {
-                return rejected(
-                        subject, Reason.INVALID, "the encrypted PSK secret must be 1 to %s bytes long", MAX_BYTES);
+                return rejected(subject, Reason.INVALID, MessageCode.PSK_LENGTH_INVALID, MAX_BYTES);
             }
             tx.secrets = tx.secrets.plus(secretName(expectedGeneration), secret);
         }
@@ -60,7 +59,8 @@ public final class PresharedKeyHandler {
         tx.cluster = cluster.withPresharedKeys(newState);
         deleteUnusedSecrets(tx);
         tx.events.add(new Event.PresharedKeysSet(newState));
-        return accepted(subject, enable ? "on, generation %s" : "off", expectedGeneration);
+        return accepted(
+                subject, enable ? MessageCode.PSK_ENABLED.with(expectedGeneration) : MessageCode.PSK_DISABLED.with());
     }
 
     static NodePublicKeys withActiveGeneration(StateTransaction tx, NodePublicKeys keys) {

@@ -6,6 +6,7 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.SealingKeyState;
@@ -28,15 +29,16 @@ final class SealingKeyHandler {
         String subject = "generation " + command.generation();
         int nextGeneration = tx.sealing.generation() + 1;
         if (command.generation() != nextGeneration) {
-            String template = "the key that encrypts the cluster's secrets was rotated to version %s by another"
-                    + " request; retry this request";
-            return rejected(subject, Reason.SEALING_OUTDATED, template, tx.sealing.generation());
+            return rejected(
+                    subject,
+                    Reason.SEALING_OUTDATED,
+                    MessageCode.SEALING_KEY_CHANGED_CONCURRENTLY,
+                    tx.sealing.generation());
         }
         if (!command.secrets().keySet().equals(tx.secrets.keySet())
                 || !haveValidLengths(command.secrets().values())
                 || !haveValidLengths(command.wrapped().values())) {
-            String message = "cannot rotate the sealing key: the cluster's secrets do not match the request; retry";
-            return rejected(subject, Reason.INVALID, message);
+            return rejected(subject, Reason.INVALID, MessageCode.SECRETS_CHANGED_CONCURRENTLY);
         }
         TreeMap<NodeId, Node> managers = new TreeMap<>();
         for (Node node : tx.nodes().values()) {
@@ -46,18 +48,17 @@ final class SealingKeyHandler {
         }
         for (Node manager : managers.values()) {
             if (manager.services() == null || manager.services().key() == null) {
-                String template = "cannot rotate the sealing key until manager %s is upgraded";
-                return rejected(subject, Reason.SEALING_OUTDATED, template, manager.name());
+                return rejected(
+                        subject, Reason.SEALING_OUTDATED, MessageCode.MANAGER_LACKS_ENCRYPTION_KEY, manager.name());
             }
         }
         if (!command.wrapped().keySet().equals(managers.keySet())) {
-            String message = "the set of managers changed during the rotation; retry the request";
-            return rejected(subject, Reason.SEALING_OUTDATED, message);
+            return rejected(subject, Reason.SEALING_OUTDATED, MessageCode.MANAGERS_CHANGED_CONCURRENTLY);
         }
         tx.secrets = TreePMap.from(command.secrets());
         tx.sealing = new SealingKeyState(nextGeneration, TreePMap.from(command.wrapped()));
         tx.events.add(new Event.SealingKeyRotated(nextGeneration));
-        return accepted(subject, "for %s managers", managers.size());
+        return accepted(subject, MessageCode.SEALING_KEY_ROTATED, managers.size());
     }
 
     /** Returns whether each byte string has 1 to {@link #MAX_BYTES} bytes. A decoded command can contain nulls. */

@@ -5,6 +5,7 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
@@ -35,11 +36,7 @@ final class ServerImportHandler {
         if (current != null
                 && !current.key().equals(command.shared().key())
                 && tx.nodes().values().stream().anyMatch(Node::isDevice)) {
-            return rejected(
-                    SUBJECT,
-                    Reason.INVALID,
-                    "the gateways can have only one key, so the import would disconnect the existing devices;"
-                            + " remove them first, and add them again afterward");
+            return rejected(SUBJECT, Reason.INVALID, MessageCode.IMPORT_REPLACES_GATEWAY_KEY);
         }
         var gateways = new InternalCommand.SetGateways(
                 command.shared(), command.nodes(), command.sealing(), command.secret(), List.of(), List.of());
@@ -57,10 +54,9 @@ final class ServerImportHandler {
                 return result;
             }
         }
-        String template = "%s at %s, key %s, pools %s, routes %s, %s devices";
         return accepted(
                 SUBJECT,
-                template,
+                MessageCode.SERVER_IMPORTED,
                 command.nodes(),
                 command.shared().endpoint(),
                 command.shared().key(),

@@ -7,7 +7,8 @@ import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.TemplatedMessage;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
@@ -24,9 +25,9 @@ public final class SigningKeyHandler {
 
     private SigningKeyHandler() {}
 
-    /** Returns the name under which a key is stored. Its first version has no suffix, for compatibility. */
+    /** Returns the name under which a key is stored. */
     public static String keyName(SigningKeyType key, int generation) {
-        return key.text() + "-key" + (generation == 1 ? "" : "-" + generation);
+        return key.text() + "-key-" + generation;
     }
 
     /**
@@ -53,35 +54,23 @@ public final class SigningKeyHandler {
         String subject = subject(command.key(), command.generation());
         SigningKeyVersions generations = generationsOf(tx, command.key());
         if (!generations.isStable()) {
-            String template = "the rotation from key %s is still in progress;"
-                    + " see 'fabric key list', and finish it with 'fabric key retire %s'";
             return rejected(
                     subject,
                     Reason.SIGNING_KEY_OUTDATED,
-                    template,
-                    generations.oldest(),
-                    command.key().text());
+                    MessageCode.SIGNING_ROTATION_IN_PROGRESS,
+                    generations.oldest());
         }
         if (command.generation() != generations.newest() + 1) {
             return outdated(subject, generations);
         }
         if (!hasNoConflictingRotation(tx, command.key())) {
-            String message =
-                    "the CA and the netmap signing key cannot be rotated at the same time; see 'fabric key list'";
-            return rejected(subject, Reason.SIGNING_KEY_OUTDATED, message);
+            return rejected(subject, Reason.SIGNING_KEY_OUTDATED, MessageCode.SIGNING_ROTATIONS_CONFLICT);
         }
         if (command.sealing() != tx.sealing.generation()) {
-            return rejected(
-                    subject,
-                    Reason.SEALING_OUTDATED,
-                    "the key that encrypts the cluster's secrets was just rotated; retry the request");
+            return rejected(subject, Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
         }
         if (!hasValidLength(command.secret()) || !hasValidLength(command.publicKey())) {
-            return rejected(
-                    subject,
-                    Reason.INVALID,
-                    "the public and private parts of a signing key must each be 1 to %s bytes long",
-                    MAX_BYTES);
+            return rejected(subject, Reason.INVALID, MessageCode.SIGNING_KEY_LENGTH_INVALID, MAX_BYTES);
         }
         boolean isCa = command.key() == SigningKeyType.AUTHORITY;
         Bytes cross = command.cross();
@@ -89,13 +78,11 @@ public final class SigningKeyHandler {
         if (isCa
                 ? !hasValidLength(cross) || !hasValidLength(signer)
                 : cross != null || signer != null || command.signerOf() != 0) {
-            String message = "a new CA key requires two certificates; other signing keys must have none";
-            return rejected(subject, Reason.INVALID, message);
+            return rejected(subject, Reason.INVALID, MessageCode.SIGNING_CERTIFICATES_INVALID);
         }
         int signerGeneration = generationsOf(tx, SigningKeyType.CONFIG).used();
         if (isCa && command.signerOf() != signerGeneration) {
-            String message = "the netmap signing key was rotated concurrently; retry the request";
-            return rejected(subject, Reason.SIGNING_KEY_OUTDATED, message);
+            return rejected(subject, Reason.SIGNING_KEY_OUTDATED, MessageCode.NETMAP_KEY_CHANGED_CONCURRENTLY);
         }
         if (cross != null && signer != null) {
             tx.publicKeys = tx.publicKeys
@@ -106,7 +93,11 @@ public final class SigningKeyHandler {
         tx.secrets = tx.secrets.plus(name, command.secret());
         tx.publicKeys = tx.publicKeys.plus(name, command.publicKey());
         return updateGenerations(
-                tx, command.key(), generations.withNextPublished(tx.time), subject, TemplatedMessage.of("published"));
+                tx,
+                command.key(),
+                generations.withNextPublished(tx.time),
+                subject,
+                MessageCode.SIGNING_KEY_PUBLISHED.with());
     }
 
     static CommandHandlerResult activate(StateTransaction tx, UseSigningKey command) {
@@ -124,7 +115,11 @@ public final class SigningKeyHandler {
                     .minus(signerCertificateName(generations.newest()));
         }
         return updateGenerations(
-                tx, command.key(), generations.withNextActive(tx.time), subject, TemplatedMessage.of("activated"));
+                tx,
+                command.key(),
+                generations.withNextActive(tx.time),
+                subject,
+                MessageCode.SIGNING_KEY_ACTIVATED.with());
     }
 
     static CommandHandlerResult retire(StateTransaction tx, RetireSigningKey command) {
@@ -141,9 +136,9 @@ public final class SigningKeyHandler {
         // Tokens also pin the CA, so those created before the new CA was activated refer to the one being retired.
         int revokedCount =
                 command.key() == SigningKeyType.CONFIG ? 0 : TokenHandler.revokeCreatedUpTo(tx, generations.since());
-        TemplatedMessage detail = TemplatedMessage.of(
-                revokedCount == 0 ? "retired" : "retired the previous signing key and revoked %s join tokens",
-                revokedCount);
+        Message detail = revokedCount == 0
+                ? MessageCode.SIGNING_KEY_RETIRED.with()
+                : MessageCode.SIGNING_KEY_RETIRED_WITH_TOKENS.with(revokedCount);
         return updateGenerations(tx, command.key(), generations.withOldRetired(tx.time), subject, detail);
     }
 
@@ -167,11 +162,7 @@ public final class SigningKeyHandler {
     }
 
     private static CommandHandlerResult updateGenerations(
-            StateTransaction tx,
-            SigningKeyType key,
-            SigningKeyVersions updated,
-            String subject,
-            TemplatedMessage detail) {
+            StateTransaction tx, SigningKeyType key, SigningKeyVersions updated, String subject, Message detail) {
         tx.signing = tx.signing.plus(key, updated);
         tx.events.add(new Event.SigningKeyChanged(key, updated));
         return accepted(subject, detail);
@@ -185,8 +176,7 @@ public final class SigningKeyHandler {
         return rejected(
                 subject,
                 Reason.SIGNING_KEY_OUTDATED,
-                "the request does not match the current signing key versions (active %s, oldest %s, newest %s);"
-                        + " see 'fabric key list'",
+                MessageCode.SIGNING_KEY_VERSIONS_MISMATCH,
                 generations.used(),
                 generations.oldest(),
                 generations.newest());

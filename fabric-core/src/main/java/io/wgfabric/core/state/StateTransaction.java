@@ -4,11 +4,11 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
@@ -40,7 +40,6 @@ import org.pcollections.TreePSet;
  * single call of {@link FabricStateMachine#apply}.
  */
 final class StateTransaction {
-    private final FabricState initialState;
     final Revision revision;
     final Actor actor;
     final List<Event> events = new ArrayList<>();
@@ -61,7 +60,6 @@ final class StateTransaction {
     TombstoneTable removedNodes;
 
     StateTransaction(FabricState state, Revision revision, Instant time, Actor actor) {
-        initialState = state;
         this.revision = revision;
         this.time = time;
         this.actor = actor;
@@ -102,13 +100,6 @@ final class StateTransaction {
         return cluster;
     }
 
-    /**
-     * Formats the reason for a node's status change or removal. Uses the legacy wording if the cluster still needs it.
-     */
-    String render(TemplatedMessage cause) {
-        return FabricStateMachine.render(initialState, cause);
-    }
-
     TreePMap<NodeId, Node> nodes() {
         return nodeTable.byId();
     }
@@ -137,7 +128,7 @@ final class StateTransaction {
         events.add(new Event.NodeChanged(node.id()));
     }
 
-    void removeNode(Node node, String cause) {
+    void removeNode(Node node, Message cause) {
         nodeTable = nodeTable.minus(node);
         secrets = secrets.minus(AgentlessDeviceHandler.pskSecretName(node.id()));
         for (Address address : node.addresses()) {

@@ -3,6 +3,8 @@ package io.wgfabric.core.state;
 import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressRanges;
 import io.wgfabric.api.net.DnsSettings;
@@ -24,48 +26,48 @@ final class SubnetRouteChecker {
 
     /** Returns a rejection if no caller may advertise or approve the route, otherwise null. */
     static @Nullable CommandHandlerResult checkRange(StateTransaction tx, Node router, Prefix route) {
-        if (isExempt(tx, route)) {
+        if (isExempt(route)) {
             return null;
         }
         if (!AddressRanges.isPrivate(route)
                 && route.length() < (route.isV4() ? MIN_PUBLIC_LENGTH_V4 : MIN_PUBLIC_LENGTH_V6)) {
-            String template = "route %s would divert the internet traffic of every node; use an exit node instead";
-            return rejected(router.id(), Reason.INVALID, template, route);
+            return rejected(router.id(), Reason.INVALID, MessageCode.ROUTE_DIVERTS_INTERNET, route);
         }
-        String template = "route %s overlaps %s, which is local to each host; choose a subnet outside that range";
         return Stream.concat(
                         AddressRanges.NON_ROUTABLE.stream().filter(route::overlaps),
                         AddressRanges.METADATA.stream().filter(range -> range.contains(route)))
                 .findFirst()
-                .map(range -> rejected(router.id(), Reason.INVALID, template, route, range))
+                .map(range ->
+                        rejected(router.id(), Reason.INVALID, MessageCode.ROUTE_OVERLAPS_LOCAL_RANGE, route, range))
                 .orElse(null);
     }
 
     /** Returns a rejection if the caller may not approve the route, otherwise null. */
     static @Nullable CommandHandlerResult checkApproval(StateTransaction tx, Node router, Prefix route) {
         CommandHandlerResult rejection = checkRange(tx, router, route);
-        if (rejection != null || isExempt(tx, route) || PermissionChecker.isAdmin(tx)) {
+        if (rejection != null || isExempt(route) || PermissionChecker.isAdmin(tx)) {
             return rejection;
         }
-        String destination = protectedDestination(tx, router, route);
-        String template = "only an admin can approve route %s, because it diverts the traffic to %s";
-        return destination == null ? null : rejected(router.id(), Reason.NOT_ALLOWED, template, route, destination);
+        Message destination = protectedDestination(tx, router, route);
+        return destination == null
+                ? null
+                : rejected(router.id(), Reason.NOT_ALLOWED, MessageCode.ROUTE_NEEDS_ADMIN, route, destination);
     }
 
-    private static boolean isExempt(StateTransaction tx, Prefix route) {
-        return route.length() == 0 || !FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.STRICT_GRANTS);
+    private static boolean isExempt(Prefix route) {
+        return route.length() == 0;
     }
 
-    private static @Nullable String protectedDestination(StateTransaction tx, Node router, Prefix route) {
+    private static @Nullable Message protectedDestination(StateTransaction tx, Node router, Prefix route) {
         if (!AddressRanges.isPrivate(route)) {
-            return "public addresses";
+            return MessageCode.DESTINATION_PUBLIC.with();
         }
         if (AddressRanges.METADATA.stream().anyMatch(route::overlaps)) {
-            return "a cloud metadata service";
+            return MessageCode.DESTINATION_METADATA.with();
         }
         for (DnsSettings.Upstream upstream : tx.requireCluster().dns().upstreams()) {
             if (upstream.servers().stream().anyMatch(server -> route.contains(server.address()))) {
-                return "the DNS server of " + upstream.domain();
+                return MessageCode.DESTINATION_DNS_SERVER.with(upstream.domain());
             }
         }
         // A router, and its standby, normally has an address in the subnet that it advertises.
@@ -75,7 +77,7 @@ final class SubnetRouteChecker {
                         && !(attached && node.routing().offered().contains(route)))
                 .filter(node -> underlayAddresses(node).anyMatch(route::contains))
                 .findFirst()
-                .map(node -> "the underlay address of node " + node.name())
+                .map(node -> MessageCode.DESTINATION_UNDERLAY.with(node.name()))
                 .orElse(null);
     }
 

@@ -10,7 +10,8 @@ import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.ClusterLimits;
-import io.wgfabric.api.common.TemplatedMessage;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressRanges;
 import io.wgfabric.api.net.Prefix;
@@ -33,23 +34,20 @@ final class SubnetRoutingHandler {
         Cluster cluster = tx.requireCluster();
         boolean hubTopology = command.policy().topology() == Topology.HUB;
         if (hubTopology && tx.nodes().values().stream().noneMatch(SubnetRoutingHandler::isHub)) {
-            String message = "the hub-and-spoke topology needs at least one hub; choose one with 'fabric node hub'";
-            return rejected("mesh", Reason.INVALID, message);
+            return rejected("mesh", Reason.INVALID, MessageCode.TOPOLOGY_NEEDS_HUB);
         }
-        if (!hubTopology
-                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.TENANTS)
-                && TenantIsolationHandler.hasAnyTenant(cluster)) {
-            String message =
-                    "the mesh topology cannot isolate tenants; remove the 'tenant:' rules from the access policy first";
-            return rejected("mesh", Reason.INVALID, message);
+        if (!hubTopology && TenantIsolationHandler.hasAnyTenant(cluster)) {
+            return rejected("mesh", Reason.INVALID, MessageCode.TOPOLOGY_CANNOT_ISOLATE_TENANTS);
         }
         tx.cluster = cluster.withMeshSettings(command.policy());
         tx.events.add(new Event.MeshPolicySet(command.policy()));
         Duration every = command.policy().rotateEvery();
-        Object schedule = every == null ? TemplatedMessage.of("on demand") : "every " + every.toSeconds() + " s";
+        Object schedule = every == null
+                ? MessageCode.ROTATION_ON_DEMAND.with()
+                : MessageCode.ROTATION_EVERY.with(every.toSeconds());
         return accepted(
                 "mesh",
-                "topology %s, keys rotated %s",
+                MessageCode.MESH_SETTINGS_SET,
                 command.policy().topology().text(),
                 schedule);
     }
@@ -60,21 +58,16 @@ final class SubnetRoutingHandler {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (command.hub() && node.endpoints().addresses().isEmpty()) {
-            String template = "node %s cannot be a hub because it advertises no endpoint";
-            return rejected(node.id(), Reason.INVALID, template, node.name());
+            return rejected(node.id(), Reason.INVALID, MessageCode.HUB_LACKS_ENDPOINT, node.name());
         }
-        if (command.hub()
-                && FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
-                && !consentsToHubRole(tx, node, node.routing())) {
-            String template =
-                    "node %s has not offered to be a hub; run 'fabric peer advertise-routes hub' on that node";
-            return rejected(node.id(), Reason.INVALID, template, node.name());
+        if (command.hub() && !consentsToHubRole(tx, node, node.routing())) {
+            return rejected(node.id(), Reason.INVALID, MessageCode.HUB_LACKS_CONSENT, node.name());
         }
         if (!command.hub() && isLastHub(tx, node)) {
             return lastHubRejection(node);
         }
         tx.updateNode(node.withRouting(node.routing().withHub(command.hub())));
-        return accepted(node.id(), command.hub() ? "hub role enabled" : "hub role disabled");
+        return accepted(node.id(), command.hub() ? MessageCode.HUB_ENABLED : MessageCode.HUB_DISABLED);
     }
 
     static CommandHandlerResult bypass(StateTransaction tx, InternalCommand.BypassHub command) {
@@ -83,15 +76,12 @@ final class SubnetRoutingHandler {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
         tx.updateNode(node.withRouting(node.routing().withBypassed(command.bypassed())));
-        String message = command.bypassed()
-                ? "the agent on this hub is not responding, so nodes relay their traffic through other hubs"
-                : "other nodes can relay traffic through this hub again";
-        return accepted(node.id(), message);
+        MessageCode code = command.bypassed() ? MessageCode.HUB_BYPASSED : MessageCode.HUB_RESTORED;
+        return accepted(node.id(), code);
     }
 
     private static CommandHandlerResult lastHubRejection(Node node) {
-        String template = "node %s is the last hub, and the hub topology requires one; add another hub first";
-        return rejected(node.id(), Reason.INVALID, template, node.name());
+        return rejected(node.id(), Reason.INVALID, MessageCode.LAST_HUB, node.name());
     }
 
     /**
@@ -127,7 +117,7 @@ final class SubnetRoutingHandler {
         if (node == null) {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
-        TemplatedMessage error = validateRoutes(tx, command.networks());
+        Message error = validateRoutes(tx, command.networks());
         if (error != null) {
             return rejected(node.id(), Reason.INVALID, error);
         }
@@ -145,33 +135,32 @@ final class SubnetRoutingHandler {
             return lastHubRejection(node);
         }
         tx.updateNode(node.withRouting(withdrewConsent ? routing.withHub(false) : routing));
-        return accepted(node.id(), "advertises %s", command.networks());
+        return accepted(node.id(), MessageCode.ROUTES_ADVERTISED, command.networks());
     }
 
-    private static @Nullable TemplatedMessage validateRoutes(StateTransaction tx, List<Prefix> networks) {
+    private static @Nullable Message validateRoutes(StateTransaction tx, List<Prefix> networks) {
         if (networks.size() > ClusterLimits.MAX_ROUTES) {
-            return TemplatedMessage.of("a node can advertise at most %s routes", ClusterLimits.MAX_ROUTES);
+            return MessageCode.ROUTE_LIMIT_REACHED.with(ClusterLimits.MAX_ROUTES);
         }
         if (new TreeSet<>(networks).size() < networks.size()) {
-            return TemplatedMessage.of("the list of routes contains a duplicate");
+            return MessageCode.ROUTE_DUPLICATED.with();
         }
         List<Prefix> pools = pools(tx);
-        boolean poolAdvertisementAllowed = FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION);
         for (Prefix network : networks) {
-            if (network.length() == 0 || (poolAdvertisementAllowed && pools.contains(network))) {
+            if (network.length() == 0 || pools.contains(network)) {
                 // A default route (exit node) yields to more specific routes, so it may overlap pools. Advertising a
                 // pool itself signals consent to be a hub.
                 continue;
             }
             for (Prefix pool : pools) {
                 if (pool.overlaps(network)) {
-                    return TemplatedMessage.of("%s overlaps with the cluster's pool %s", network, pool);
+                    return MessageCode.ROUTE_OVERLAPS_POOL.with(network, pool);
                 }
             }
             Address address = network.address();
             if (AddressRanges.NON_ROUTABLE.stream()
                     .anyMatch(nonRoutable -> nonRoutable.isV4() == network.isV4() && nonRoutable.contains(address))) {
-                return TemplatedMessage.of("%s is not a routable subnet", network);
+                return MessageCode.SUBNET_NOT_ROUTABLE.with(network);
             }
         }
         return null;
@@ -183,13 +172,12 @@ final class SubnetRoutingHandler {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (new TreeSet<>(command.networks()).size() < command.networks().size()) {
-            return rejected(node.id(), Reason.INVALID, "the list of routes contains a duplicate");
+            return rejected(node.id(), Reason.INVALID, MessageCode.ROUTE_DUPLICATED);
         }
         if (node.isDevice()) {
             // A device cannot advertise routes, so the operator's approval also advertises them.
-            TemplatedMessage error = command.networks().stream().anyMatch(network -> network.length() == 0)
-                    ? TemplatedMessage.of("an agentless device (a plain WireGuard client) cannot be an"
-                            + " exit node; choose a node that runs the agent")
+            Message error = command.networks().stream().anyMatch(network -> network.length() == 0)
+                    ? MessageCode.DEVICE_AS_EXIT_NODE.with()
                     : validateRoutes(tx, command.networks());
             if (error != null) {
                 return rejected(node.id(), Reason.INVALID, error);
@@ -198,19 +186,15 @@ final class SubnetRoutingHandler {
         }
         List<Prefix> standby = new ArrayList<>();
         for (Prefix network : command.networks()) {
-            if (FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
-                    && pools(tx).contains(network)) {
-                String template =
-                        "%s is the cluster's address pool, not a subnet route; to let %s relay cluster traffic,"
-                                + " run 'fabric node hub %s'";
-                return rejected(node.id(), Reason.INVALID, template, network, node.name(), node.name());
+            if (pools(tx).contains(network)) {
+                return rejected(
+                        node.id(), Reason.INVALID, MessageCode.ROUTE_IS_POOL, network, node.name(), node.name());
             }
             if (!node.routing().offered().contains(network)) {
-                String template = "node %s does not advertise %s; it advertises %s";
                 return rejected(
                         node.id(),
                         Reason.INVALID,
-                        template,
+                        MessageCode.ROUTE_NOT_ADVERTISED,
                         node.name(),
                         network,
                         node.routing().offered());
@@ -224,10 +208,9 @@ final class SubnetRoutingHandler {
                 return rejection;
             }
             for (Node other : tx.nodes().values()) {
-                TemplatedMessage overlap =
-                        command.sameSite() != null || other.id().equals(node.id())
-                                ? null
-                                : checkOverlap(tx, network, other);
+                Message overlap = command.sameSite() != null || other.id().equals(node.id())
+                        ? null
+                        : checkOverlap(network, other);
                 if (overlap != null) {
                     return rejected(node.id(), Reason.ADDRESS_TAKEN, overlap);
                 }
@@ -241,23 +224,14 @@ final class SubnetRoutingHandler {
             routing = routing.withActiveRoute(network, false);
         }
         tx.updateNode(node.withRouting(routing));
-        return accepted(node.id(), "routes %s", command.networks());
+        return accepted(node.id(), MessageCode.ROUTES_APPROVED, command.networks());
     }
 
-    private static @Nullable TemplatedMessage checkOverlap(StateTransaction tx, Prefix network, Node other) {
-        List<Prefix> approved = other.routing().approved();
-        if (!FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.SITES)) {
-            return approved.contains(network)
-                    ? TemplatedMessage.of("%s is already routed through node %s", network, other.id())
-                    : null;
-        }
-        return approved.stream()
+    private static @Nullable Message checkOverlap(Prefix network, Node other) {
+        return other.routing().approved().stream()
                 .filter(route -> route.length() > 0 && route.overlaps(network))
                 .findFirst()
-                .map(route -> TemplatedMessage.of(
-                        "route %s overlaps with route %s of node %s; if both lead to the same hosts, approve"
-                                + " the new route with --standby; otherwise renumber one of the subnets",
-                        network, route, other.name()))
+                .map(route -> MessageCode.ROUTES_OVERLAP.with(network, route, other.name()))
                 .orElse(null);
     }
 
@@ -283,12 +257,7 @@ final class SubnetRoutingHandler {
                 || !node.isActive()
                 || network.length() == 0
                 || !node.routing().approved().contains(network)) {
-            return rejected(
-                    command.node(),
-                    Reason.NODE_WRONG_STATE,
-                    "cannot fail over subnet %s to this node: it is not an approved standby "
-                            + "router for that subnet",
-                    network);
+            return rejected(command.node(), Reason.NODE_WRONG_STATE, MessageCode.ROUTER_NOT_STANDBY, network);
         }
         for (Node router : tx.nodes().values()) {
             if (router.routing().approved().contains(network)) {
@@ -296,7 +265,7 @@ final class SubnetRoutingHandler {
                         router.routing().withActiveRoute(network, router.id().equals(node.id()))));
             }
         }
-        return accepted(node.id(), "active router for %s", network);
+        return accepted(node.id(), MessageCode.ROUTER_ACTIVATED, network);
     }
 
     static @Nullable Prefix findOverlappingRoute(StateTransaction tx, Prefix pool) {

@@ -2,8 +2,9 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
@@ -34,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  * change without a feature level.
  */
 final class TenantIsolationChecker {
-    private static final String CONFIRMATION = "to confirm, use 'fabric policy set' or 'revert' with --merge-tenants";
 
     /** The commands that are checked whatever their arguments. */
     private static final Set<Class<?>> CHECKED_COMMANDS = Set.of(
@@ -97,10 +97,8 @@ final class TenantIsolationChecker {
     }
 
     /** Returns why the command that has turned {@code state} into {@code tx} must be rejected, or null. */
-    static @Nullable TemplatedMessage check(FabricState state, StateTransaction tx, Command command) {
-        if (state.cluster() == null
-                || !FeatureLevelUpgradeHandler.isAtLeast(tx, FeatureLevels.STRICT_GRANTS)
-                || !needsCheck(command)) {
+    static @Nullable Message check(FabricState state, StateTransaction tx, Command command) {
+        if (state.cluster() == null || !needsCheck(command)) {
             return null;
         }
         var before = new TenantIsolationChecker(
@@ -108,22 +106,21 @@ final class TenantIsolationChecker {
         var after = new TenantIsolationChecker(tx.requireCluster(), tx.nodes().values(), tx.tokens.values(), tx.time);
         for (String tenant : before.populated) {
             if (!after.tenants.contains(tenant)) {
-                return TemplatedMessage.of(
-                        "this change would remove the rule that isolates %s; %s", tenant, CONFIRMATION);
+                return MessageCode.TENANT_RULE_REMOVED.with(tenant, MessageCode.HINT_CONFIRM_MERGE);
             }
         }
         for (String member : after.sharedMembers) {
             if (!before.sharedMembers.contains(member)) {
-                return TemplatedMessage.of(
-                        "%s would connect tenants; a member can have only one 'tenant:' tag, and a hub none", member);
+                return MessageCode.MEMBER_CONNECTS_TENANTS.with(member);
             }
         }
         for (AccessRule rule : after.rules) {
             if (after.connectsTenants(rule) && !(before.rules.contains(rule) && before.connectsTenants(rule))) {
-                return TemplatedMessage.of(
-                        "after this change, rule %s of the access policy would allow traffic between tenants; %s",
+                return MessageCode.RULE_CONNECTS_TENANTS.with(
                         after.rules.indexOf(rule) + 1,
-                        command instanceof Command.SetPolicy ? CONFIRMATION : "restrict that rule first");
+                        command instanceof Command.SetPolicy
+                                ? MessageCode.HINT_CONFIRM_MERGE
+                                : MessageCode.HINT_RESTRICT_RULE);
             }
         }
         return null;

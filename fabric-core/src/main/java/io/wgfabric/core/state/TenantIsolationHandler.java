@@ -6,7 +6,8 @@ import static io.wgfabric.core.state.CommandHandlerResult.rejected;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.common.TemplatedMessage;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
@@ -40,7 +41,7 @@ public final class TenantIsolationHandler {
     /** Adds a tenant. A hub is not required yet, but the tenant's nodes cannot reach each other until there is one. */
     static CommandHandlerResult add(StateTransaction tx, InternalCommand.AddTenant command) {
         String tag = command.tag();
-        TemplatedMessage error = TokenHandler.validate(Set.of(tag));
+        Message error = TokenHandler.validate(Set.of(tag));
         if (error != null) {
             return rejected("tenant", Reason.INVALID, error);
         }
@@ -53,13 +54,13 @@ public final class TenantIsolationHandler {
         }
         List<AccessRule> rules = new ArrayList<>(rules(cluster));
         if (rules.contains(tenantRule(tag))) {
-            return accepted(tag, "the tenant already exists");
+            return accepted(tag, MessageCode.TENANT_EXISTS);
         }
         rules.add(tenantRule(tag));
         AccessPolicy current = cluster.accessPolicy().orElse(new AccessPolicy(null, List.of(), null));
         CommandHandlerResult result =
                 AccessPolicyHandler.store(tx, new AccessPolicy(current.groups(), rules, current.tests()));
-        return result.isRejected() ? result : accepted(tag, "policy %s", result.message());
+        return result.isRejected() ? result : accepted(tag, MessageCode.TENANT_ADDED, result.message());
     }
 
     private static List<AccessRule> rules(Cluster cluster) {

@@ -7,9 +7,10 @@ import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.InternalCommand.CreateToken;
@@ -32,13 +33,12 @@ final class TokenHandler {
     private TokenHandler() {}
 
     static CommandHandlerResult create(StateTransaction tx, CreateToken command) {
-        TemplatedMessage error = validate(command);
+        Message error = validate(command);
         if (error != null) {
             return rejected(command.token(), Reason.INVALID, error);
         }
         NodeName name = command.name();
-        CommandHandlerResult nameRejection =
-                name == null ? null : NameGuard.validateNotReserved(tx, command.token(), name);
+        CommandHandlerResult nameRejection = name == null ? null : NameGuard.validateNotReserved(command.token(), name);
         if (nameRejection != null) {
             return nameRejection;
         }
@@ -46,21 +46,20 @@ final class TokenHandler {
                 Objects.requireNonNullElse(command.notBefore(), tx.time).truncatedTo(ChronoUnit.SECONDS);
         Instant expires = notBefore.plus(command.ttl());
         if (!expires.isAfter(tx.time)) {
-            return rejected(command.token(), Reason.INVALID, "the token's expiry time is in the past");
+            return rejected(command.token(), Reason.INVALID, MessageCode.TOKEN_EXPIRY_IN_PAST);
         }
         if (tx.tokens.containsKey(command.token())) {
-            return rejected(command.token(), Reason.TOKEN_EXISTS, "this token ID already exists; create a new token");
+            return rejected(command.token(), Reason.TOKEN_EXISTS, MessageCode.TOKEN_ID_TAKEN);
         }
         if (command.address() != null) {
-            TemplatedMessage addressError =
-                    tx.addresses.checkAvailable(command.address(), name, command.token(), tx.time);
+            Message addressError = tx.addresses.checkAvailable(command.address(), name, command.token(), tx.time);
             if (addressError != null) {
                 return rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
             }
         }
         if (tx.tokens.size() >= ClusterLimits.MAX_TOKENS && !evictUnusableToken(tx)) {
-            String template = "the cluster has reached its limit of %s tokens; revoke unused tokens first";
-            return rejected(command.token(), Reason.LIMIT_REACHED, template, ClusterLimits.MAX_TOKENS);
+            return rejected(
+                    command.token(), Reason.LIMIT_REACHED, MessageCode.TOKEN_LIMIT_REACHED, ClusterLimits.MAX_TOKENS);
         }
         if (command.address() != null) {
             tx.addresses = tx.addresses.holdForToken(command.address(), command.token(), expires);
@@ -84,69 +83,62 @@ final class TokenHandler {
                         command.grace(),
                         name));
         tx.events.add(new Event.TokenCreated(command.token()));
-        TemplatedMessage detail = TemplatedMessage.of(
-                "role %s, uses %s, expires %s%s",
+        Message detail = MessageCode.TOKEN_CREATED.with(
                 command.role().text(),
-                command.uses() == 0 ? "unlimited" : command.uses(),
+                command.uses() == 0 ? MessageCode.UNLIMITED : command.uses(),
                 expires,
-                command.approval() == null ? "" : TemplatedMessage.of(", approval required"));
+                command.approval() == null ? "" : MessageCode.SUFFIX_APPROVAL_REQUIRED.with());
         return name == null
                 ? accepted(command.token(), detail)
-                : accepted(command.token(), "%s, name %s", detail, name);
+                : accepted(command.token(), MessageCode.TOKEN_CREATED_FOR_NAME, detail, name);
     }
 
-    static @Nullable TemplatedMessage validate(Set<String> tags) {
+    static @Nullable Message validate(Set<String> tags) {
         if (tags.size() > ClusterLimits.MAX_TAGS) {
-            return TemplatedMessage.of("a token or node can have at most %s tags", ClusterLimits.MAX_TAGS);
+            return MessageCode.TAG_LIMIT_REACHED.with(ClusterLimits.MAX_TAGS);
         }
         for (String tag : tags) {
             if (tag.isEmpty()
                     || tag.length() > ClusterLimits.MAX_TAG_LENGTH
                     || !tag.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
-                return TemplatedMessage.of(
-                        "a tag must be 1 to %s printable characters without spaces", ClusterLimits.MAX_TAG_LENGTH);
+                return MessageCode.TAG_INVALID.with(ClusterLimits.MAX_TAG_LENGTH);
             }
         }
         return null;
     }
 
-    private static @Nullable TemplatedMessage validate(CreateToken command) {
+    private static @Nullable Message validate(CreateToken command) {
         Duration ttl = command.ttl();
         Instant notBefore = command.notBefore();
         if (notBefore != null && (notBefore.isBefore(Instant.EPOCH) || notBefore.isAfter(CommandEnvelope.MAX_TIME))) {
-            return TemplatedMessage.of("a token's start time must be between 1970 and 2200");
+            return MessageCode.TOKEN_START_INVALID.with();
         }
         if (ttl.compareTo(ClusterLimits.MIN_TOKEN_TTL) < 0 || ttl.compareTo(ClusterLimits.MAX_TOKEN_TTL) > 0) {
-            return TemplatedMessage.of(
-                    "a token's TTL must be between 1 second and %s days", ClusterLimits.MAX_TOKEN_TTL.toDays());
+            return MessageCode.TOKEN_TTL_INVALID.with(ClusterLimits.MAX_TOKEN_TTL.toDays());
         }
         if (command.uses() < 0 || command.uses() > ClusterLimits.MAX_TOKEN_USES) {
-            return TemplatedMessage.of(
-                    "a token must allow 1 to %s uses, or unlimited uses", ClusterLimits.MAX_TOKEN_USES);
+            return MessageCode.TOKEN_USES_INVALID.with(ClusterLimits.MAX_TOKEN_USES);
         }
-        TemplatedMessage tagError = validate(command.tags());
+        Message tagError = validate(command.tags());
         if (tagError != null) {
             return tagError;
         }
         if (command.approval() != null && command.role() == NodeRole.MGMT) {
-            return TemplatedMessage.of(
-                    "a manager token cannot require approval, because a manager receives the cluster's secrets when"
-                            + " it joins; use a single-use token with a short TTL instead");
+            return MessageCode.MANAGER_TOKEN_WITH_APPROVAL.with();
         }
         if (command.ephemeral() && command.role() == NodeRole.DEVICE) {
-            return TemplatedMessage.of("a device sends no heartbeats, so it cannot be ephemeral");
+            return MessageCode.DEVICE_TOKEN_EPHEMERAL.with();
         }
         Duration grace = command.grace();
         if (grace != null
                 && (!command.ephemeral()
                         || grace.compareTo(ClusterLimits.MIN_EPHEMERAL_GRACE) < 0
                         || grace.compareTo(ClusterLimits.MAX_EPHEMERAL_GRACE) > 0)) {
-            return TemplatedMessage.of(
-                    "an offline grace period requires an ephemeral token and a value from %s seconds to %s days",
+            return MessageCode.TOKEN_GRACE_INVALID.with(
                     ClusterLimits.MIN_EPHEMERAL_GRACE.toSeconds(), ClusterLimits.MAX_EPHEMERAL_GRACE.toDays());
         }
         if (command.address() != null && command.uses() != 1) {
-            return TemplatedMessage.of("a token with a fixed address must be single-use; use --uses 1");
+            return MessageCode.TOKEN_ADDRESS_NEEDS_SINGLE_USE.with();
         }
         return null;
     }
@@ -167,12 +159,11 @@ final class TokenHandler {
     static CommandHandlerResult revoke(StateTransaction tx, RevokeToken command) {
         Token token = tx.tokens.get(command.token());
         if (token == null) {
-            String template = "token %s not found; see 'fabric token list'";
-            return rejected(command.token(), Reason.TOKEN_UNKNOWN, template, command.token());
+            return rejected(command.token(), Reason.TOKEN_UNKNOWN, MessageCode.TOKEN_NOT_FOUND, command.token());
         }
         token = markRevoked(tx, token);
-        TemplatedMessage cascadeDetail =
-                command.cascade() ? NodeQuarantineHandler.quarantineJoinedNodes(tx, token) : TemplatedMessage.of("");
+        Message cascadeDetail =
+                command.cascade() ? NodeQuarantineHandler.quarantineJoinedNodes(tx, token) : MessageCode.EMPTY.with();
         tx.events.add(new Event.TokenRevoked(token.id()));
         return accepted(token.id(), cascadeDetail);
     }
@@ -207,29 +198,27 @@ final class TokenHandler {
     static @Nullable CommandHandlerResult validate(StateTransaction tx, TokenId id, NodeRole role) {
         Token token = tx.tokens.get(id);
         if (token == null) {
-            return rejected(
-                    id, Reason.TOKEN_UNKNOWN, "token %s not found in this cluster; ask an operator for a new one", id);
+            return rejected(id, Reason.TOKEN_UNKNOWN, MessageCode.JOIN_TOKEN_NOT_FOUND, id);
         }
-        String hint = "; ask for a new one: fabric token create --role " + role.text();
+        Message hint = MessageCode.SUFFIX_ASK_FOR_TOKEN.with(role.text());
         return switch (token.stateAt(tx.time)) {
-            case REVOKED -> rejected(id, Reason.TOKEN_REVOKED, "token %s was revoked%s", id, hint);
-            case EXPIRED -> rejected(id, Reason.TOKEN_EXPIRED, "token %s expired at %s%s", id, token.expires(), hint);
-            case USED_UP ->
-                rejected(
-                        id,
-                        Reason.TOKEN_USED_UP,
-                        "token %s has reached its usage limit of %s%s",
-                        id,
-                        token.uses(),
-                        hint);
+            case REVOKED -> rejected(id, Reason.TOKEN_REVOKED, MessageCode.TOKEN_REVOKED, id, hint);
+            case EXPIRED -> rejected(id, Reason.TOKEN_EXPIRED, MessageCode.TOKEN_EXPIRED, id, token.expires(), hint);
+            case USED_UP -> rejected(id, Reason.TOKEN_USED_UP, MessageCode.TOKEN_USED_UP, id, token.uses(), hint);
             case NOT_YET_VALID ->
-                rejected(id, Reason.TOKEN_NOT_YET_VALID, "token %s is not valid until %s", id, token.notBefore());
+                rejected(id, Reason.TOKEN_NOT_YET_VALID, MessageCode.TOKEN_NOT_YET_VALID, id, token.notBefore());
             case VALID -> {
-                String template = "token %s is for role %s, not %s%s";
                 String tokenRole = token.role().text();
                 yield token.role() == role
                         ? null
-                        : rejected(id, Reason.TOKEN_WRONG_ROLE, template, id, tokenRole, role.text(), hint);
+                        : rejected(
+                                id,
+                                Reason.TOKEN_WRONG_ROLE,
+                                MessageCode.TOKEN_WRONG_ROLE,
+                                id,
+                                tokenRole,
+                                role.text(),
+                                hint);
             }
         };
     }

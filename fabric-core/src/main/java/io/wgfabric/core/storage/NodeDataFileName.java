@@ -31,6 +31,7 @@ public enum NodeDataFileName {
     QUARANTINE("outside.json"),
     FILTER_ERROR("filter-error.json"),
     PATHS("paths.json"),
+    FORMAT("format.json"),
     /** Written first and deleted last, so it shows that the other files are a node's. */
     WIREGUARD_KEYS("wireguard.json");
 

@@ -99,6 +99,7 @@ public final class ApiRequests {
      * @param plane the interface whose key is replaced
      * @param key the interface's new public key
      */
+    @SentByAgent
     public record PublishKeyRequest(InterfaceSlot plane, PublicKey key) {
         public PublishKeyRequest {
             Objects.requireNonNull(plane);
@@ -112,6 +113,7 @@ public final class ApiRequests {
      * @param endpoints where other nodes reach the node's WireGuard interfaces
      * @param services the service addresses of a manager; null for a peer
      */
+    @SentByAgent
     public record UpdateEndpointsRequest(
             NodeEndpoints endpoints, @Nullable ManagerEndpoints services) {
         public UpdateEndpointsRequest {
@@ -132,6 +134,7 @@ public final class ApiRequests {
      *
      * @param enabled whether the node can use its IPv6 overlay address
      */
+    @SentByAgent
     public record SetIpv6Request(boolean enabled) {}
 
     /**

@@ -1,6 +1,5 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -239,7 +238,7 @@ public final class ApiResponses {
      * @param stale true if no quorum confirmed the read; otherwise absent
      */
     public record AuditPage(
-            List<AuditEntry> items,
+            List<AuditEntryInfo> items,
             long next,
             long first,
             Bytes before,

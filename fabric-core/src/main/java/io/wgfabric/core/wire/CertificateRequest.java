@@ -8,6 +8,7 @@ import java.util.Objects;
  *
  * @param certificateRequest a DER-encoded PKCS #10 CSR for the node's current key
  */
+@SentByAgent
 public record CertificateRequest(Bytes certificateRequest) {
     public CertificateRequest {
         Objects.requireNonNull(certificateRequest);

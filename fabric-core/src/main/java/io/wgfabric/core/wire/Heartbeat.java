@@ -34,14 +34,12 @@ import org.jspecify.annotations.Nullable;
  * @param carrying the state of forwarded subnets and devices; null unless a manager requested it with
  *     {@link HeartbeatResponse#duty}
  * @param exitSubnets the public subnets of an exit node's host, which are not reachable through it as part of the
- *     internet; null unless a manager requested them
- * @param onDemand true if the node connects on demand. The manager sets it from the request's query, which older
- *     managers ignore, whereas they would reject the field
- * @param failure why the node cannot pass traffic; null if it can, or if the manager did not set
- *     {@link HeartbeatResponse#reportHealth}
- * @param declinedRoutes the ranges in which the node declines subnet routes; null if there are none, or if the manager
- *     did not set {@link HeartbeatResponse#reportDeclinedRoutes}
+ *     internet; null unless the node is an exit node
+ * @param onDemand true if the node connects on demand. The manager sets it from the request's query
+ * @param failure why the node cannot pass traffic; null if it can
+ * @param declinedRoutes the ranges in which the node declines subnet routes; null if there are none
  */
+@SentByAgent
 public record Heartbeat(
         long epoch,
         Revision applied,

@@ -12,26 +12,15 @@ import org.jspecify.annotations.Nullable;
  * @param seen the node's WireGuard endpoint on the main interface slot, as observed by this manager; null if they have
  *     no session
  * @param duty what the node must monitor; null unless it takes part in failover
- * @param rest whether the node's watch stream now proves its liveness, so that it may skip unchanged heartbeats; null
+ * @param idle whether the node's watch stream now proves its liveness, so that it may skip unchanged heartbeats; null
  *     if the node did not request this
- * @param reportExitSubnets true to request {@link Heartbeat#exitSubnets}, which older managers reject; otherwise null
- * @param quiet true if the manager keeps probing for the whole idle heartbeat interval; null if the node did not
- *     request this, or the manager is older and expects a heartbeat after half that time
- * @param staticPeers the peers that need permanent tunnels; null unless the node connects on demand and the cluster's
- *     feature level allows that
- * @param reportHealth true if all managers accept {@link Heartbeat#failure} and reports of relayed tunnels; otherwise
- *     null
- * @param reportDeclinedRoutes true if all managers accept {@link Heartbeat#declinedRoutes}; otherwise null
+ * @param staticPeers the peers that need permanent tunnels; null unless the node connects on demand
  */
 public record HeartbeatResponse(
         @Nullable Endpoint seen,
         @Nullable MonitoringAssignment duty,
-        @Nullable Boolean rest,
-        @Nullable Boolean reportExitSubnets,
-        @Nullable Boolean quiet,
-        @Nullable StaticPeers staticPeers,
-        @Nullable Boolean reportHealth,
-        @Nullable Boolean reportDeclinedRoutes) {
+        @Nullable Boolean idle,
+        @Nullable StaticPeers staticPeers) {
     /**
      * The nodes that cannot connect on demand.
      *

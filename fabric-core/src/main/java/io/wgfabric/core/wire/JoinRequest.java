@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param services the service addresses of a joining manager; null for a peer
  * @param certificateRequest a DER-encoded PKCS #10 CSR for the node's TLS key
  */
+@SentByAgent
 public record JoinRequest(
         RequestId request,
         String token,

@@ -2,6 +2,10 @@ package io.wgfabric.core.wire;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.netmap.SignedNetmap;
@@ -23,13 +27,34 @@ import org.jspecify.annotations.Nullable;
  */
 public record JoinResponse(
         ClusterId cluster,
-        Node node,
+        NewNode node,
         Bytes certificate,
         List<CaCertificate> authorities,
         @Nullable String netmap,
         @Nullable List<String> deltas,
         @Nullable Bytes sealingKey,
         List<String> replication) {
+    /**
+     * The identity that the cluster gave to a joining node.
+     *
+     * @param id the node's permanent ID
+     * @param name the node's unique name, which is also its DNS label
+     * @param role whether the node is a manager or a peer
+     * @param state whether the node is admitted to the network
+     * @param addresses the overlay addresses, at most one per address family
+     * @param ephemeral whether the node is removed automatically after it goes offline
+     */
+    public record NewNode(
+            NodeId id, NodeName name, NodeRole role, Node.State state, List<Address> addresses, boolean ephemeral) {
+        public static NewNode of(Node node) {
+            return new NewNode(node.id(), node.name(), node.role(), node.state(), node.addresses(), node.ephemeral());
+        }
+
+        public boolean isPending() {
+            return state == Node.State.PENDING;
+        }
+    }
+
     /** Returns the joining node's signed netmap. Null if the node awaits approval. */
     public @Nullable SignedNetmap signedNetmap() {
         return netmap == null ? null : new SignedNetmap(netmap, deltas == null ? List.of() : deltas);

@@ -11,6 +11,7 @@ import java.util.Objects;
  *
  * @param pairs at most {@link ClusterLimits#MAX_PSKS_PER_REQUEST} tunnels
  */
+@SentByAgent
 public record PresharedKeyRequest(List<PeerPair> pairs) {
 
     /**

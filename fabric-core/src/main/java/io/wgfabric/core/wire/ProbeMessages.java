@@ -36,6 +36,7 @@ public final class ProbeMessages {
      * @param answered whether the peer answered the ping
      * @param tunnel the tunnel after the ping; null if the node has no report on it
      */
+    @SentByAgent
     public record ProbeResult(
             long id, boolean answered, @Nullable TunnelStatus tunnel) {}
 

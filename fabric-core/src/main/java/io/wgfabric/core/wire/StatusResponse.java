@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param pools the networks from which overlay addresses are allocated
  * @param engine the replication engine and its version, such as {@code jgroups-raft 1.1.4.Final}
  * @param raft the responding manager's position in the Raft log
- * @param time the state of the clocks; absent in the response of a 0.1.0 manager
+ * @param time the state of the clocks
  * @param policy the problems of the access policy; absent if it has none, or if the caller is a peer
  * @param version the responding manager's software version
  */
@@ -95,7 +95,7 @@ public record StatusResponse(
      * @param api the {@code HOST:PORT} of its REST API
      * @param status its status as a node
      * @param supports the highest feature level that its software supports
-     * @param tunnel whether it runs WireGuard; absent in the response of an older manager
+     * @param tunnel whether it runs WireGuard
      */
     public record ManagerInfo(
             NodeId id,

@@ -104,9 +104,9 @@ class BackupTest {
     @Test
     void rejectsNewerFormatVersion() {
         byte[] newer = file.clone();
-        newer[9] = 2;
+        newer[9] = 3;
 
-        assertTrue(restoreError(newer).contains("version 2"));
+        assertTrue(restoreError(newer).contains("version 3"));
     }
 
     @Test

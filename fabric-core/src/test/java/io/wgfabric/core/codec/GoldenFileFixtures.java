@@ -46,8 +46,6 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapWithDigest;
-import io.wgfabric.core.state.CommandRegistry;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.InternalCommand.CreateToken;
 import io.wgfabric.core.state.InternalCommand.JoinNode;
@@ -168,6 +166,7 @@ public final class GoldenFileFixtures {
                 "bootstrap-cluster-1",
                 new InternalCommand.BootstrapCluster(
                         ClusterId.of(3),
+                        1,
                         List.of(Prefix.parse("10.80.0.0/16"), Prefix.parse("fd00:80::/64")),
                         bytes(50, 0x64),
                         secrets,
@@ -326,7 +325,7 @@ public final class GoldenFileFixtures {
         commands.put("add-device-1-nulls", new InternalCommand.AddDevice(null, minimal, 1));
         commands.put("set-identity-provider-1", new Command.SetIdentityProvider(PROVIDER));
         commands.put(
-                "set-identity-provider-2",
+                "set-identity-provider-with-secret-1",
                 new InternalCommand.SetIdentityProviderWithSecret(
                         CONFIDENTIAL_PROVIDER, 7, Bytes.of(new byte[] {1, 2, 3}), 1));
         commands.put("set-identity-provider-1-none", new Command.SetIdentityProvider(null));
@@ -342,21 +341,22 @@ public final class GoldenFileFixtures {
     static CommandEnvelope envelope(Command command) {
         return new CommandEnvelope(
                 TIME,
+                LATER,
+                NODE.text(),
                 new Actor(Actor.Kind.OPERATOR, OPERATOR.id().text(), "192.0.2.7"),
                 new RequestId("Req.1:2_3-4"),
-                command,
-                CommandRegistry.requiredFeatureLevel(command) < FeatureLevels.CLUSTER_TIME ? null : LATER);
-    }
-
-    /** Returns a sample Raft log entry that names the manager that proposed it. Feature level 4 added that field. */
-    static CommandEnvelope envelopeWithProposer() {
-        return envelope(new Command.SetTime()).proposedBy(NODE.text());
+                command);
     }
 
     static CommandEnvelope envelopeWithUser() {
         Actor.User user = new Actor.User(PROVIDER.issuer(), "248289761001", "alice", Operator.AccessLevel.ADMIN);
         return new CommandEnvelope(
-                TIME, Actor.user(user, "192.0.2.1"), new RequestId("1"), new Command.SetIdentityProvider(null));
+                TIME,
+                LATER,
+                NODE.text(),
+                Actor.user(user, "192.0.2.1"),
+                new RequestId("1"),
+                new Command.SetIdentityProvider(null));
     }
 
     static Map<String, CommandOutcome> outcomes() {
@@ -446,7 +446,8 @@ public final class GoldenFileFixtures {
                         null,
                         null,
                         null,
-                        GATEWAYS));
+                        GATEWAYS,
+                        null));
         return netmaps;
     }
 
@@ -491,7 +492,7 @@ public final class GoldenFileFixtures {
             return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, null, null, Topology.HUB, spoke);
         }
         List<AccessRule> rules = POLICY.expandedRules();
-        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, null, null, null, null, rules, DNS, null);
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, null, null, null, null, rules, DNS, null, 1);
     }
 
     /**

@@ -9,6 +9,7 @@ import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.presence.ClusterClock;
@@ -66,15 +67,6 @@ class GoldenFormatTest {
         byte[] encoded = StateCodec.encode(value);
         assertEquals(value, StateCodec.decodeEnvelope(GoldenFiles.read("command/" + name, encoded)));
         GoldenFiles.check("command/" + name, encoded);
-    }
-
-    @Test
-    void envelopeWithProposerMatchesGoldenFile() {
-        byte[] encoded = StateCodec.encode(GoldenFileFixtures.envelopeWithProposer());
-        assertEquals(
-                GoldenFileFixtures.envelopeWithProposer(),
-                StateCodec.decodeEnvelope(GoldenFiles.read("envelope/proposed", encoded)));
-        GoldenFiles.check("envelope/proposed", encoded);
     }
 
     @Test
@@ -204,7 +196,6 @@ class GoldenFormatTest {
     void goldenValuesCoverEveryFieldSetAndNull() {
         FieldCoverage coverage = new FieldCoverage();
         GoldenFileFixtures.commands().values().forEach(command -> coverage.visit(GoldenFileFixtures.envelope(command)));
-        coverage.visit(GoldenFileFixtures.envelopeWithProposer());
         coverage.visit(GoldenFileFixtures.envelopeWithUser());
         GoldenFileFixtures.outcomes().values().forEach(coverage::visit);
         coverage.visit(GoldenFileFixtures.netmaps());
@@ -227,6 +218,18 @@ class GoldenFormatTest {
             assertEquals(name, CommandRejection.Reason.valueOf(name).name());
         }
         assertFalse(pinned.length < 24);
+    }
+
+    /** Message codes are stored, and hashed into the audit log. Only the wording of a message may change. */
+    @Test
+    void messageCodesAreStable() {
+        List<String> codes = Arrays.stream(MessageCode.values())
+                .map(MessageCode::code)
+                .sorted()
+                .toList();
+        byte[] golden = GoldenFiles.read("names/messages", Json.mapper().writeValueAsBytes(codes));
+
+        assertEquals(Set.of(), minus(Set.of(Json.mapper().readValue(golden, String[].class)), Set.copyOf(codes)));
     }
 
     private static <T> T value(Map<String, T> values, String name) {

@@ -63,7 +63,7 @@ class JsonRecordCodecTest {
                 1,
                 new Revision(7),
                 Revision.ZERO,
-                "0.1.0",
+                "1.2.3",
                 "kernel",
                 3,
                 new Heartbeat.TrafficStats(4L, null, 5, Long.MAX_VALUE),
@@ -76,20 +76,9 @@ class JsonRecordCodecTest {
                 Endpoint.parse("[2001:db8::1]:51820"),
                 null,
                 true,
-                true,
-                true,
-                new HeartbeatResponse.StaticPeers(List.of(GoldenFileFixtures.NODE), true),
-                true,
-                null));
+                new HeartbeatResponse.StaticPeers(List.of(GoldenFileFixtures.NODE), true)));
         values.add(new HeartbeatResponse(
-                null,
-                new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()),
-                null,
-                null,
-                null,
-                null,
-                null,
-                null));
+                null, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null, null));
         values.add(new CertificateRequest(GoldenFileFixtures.bytes(5, 5)));
         values.add(new CertificateResponse(GoldenFileFixtures.bytes(5, 6), List.of(CA)));
         values.add(new PresharedKeyRequest(List.of(pair)));
@@ -186,11 +175,11 @@ class JsonRecordCodecTest {
     }
 
     @Test
-    void ignoresUnknownFieldsOnlyInResponses() {
+    void ignoresUnknownFieldsOnlyWhenTolerant() {
         byte[] newer = "{\"next\":{\"of\":[1]},\"seen\":\"192.0.2.1:7\"}".getBytes(StandardCharsets.UTF_8);
         assertEquals(
                 Endpoint.parse("192.0.2.1:7"),
-                JsonRecordCodec.readResponse(newer, HeartbeatResponse.class).seen());
+                JsonRecordCodec.readTolerant(newer, HeartbeatResponse.class).seen());
         assertThrows(JacksonException.class, () -> JsonRecordCodec.read(newer, HeartbeatResponse.class));
     }
 }

@@ -102,7 +102,7 @@ class SecretEncryptionTest {
     }
 
     @Test
-    void decryptsCiphertextsFromEarlierVersion() {
+    void decryptsStoredCiphertexts() {
         byte[] seed = new byte[32];
         Arrays.fill(seed, (byte) 7);
         assertArrayEquals(SECRET, new SecretCipher(seed).unseal("token-key", Bytes.parseHex(SEALED)));

@@ -133,7 +133,6 @@ final class FuzzTargets {
         commands.join(managers, 2, NodeRole.MGMT).orThrow();
         commands.join(peers, 3).orThrow();
         commands.join(peers, 4).orThrow();
-        commands.apply(TestStateMachine.SYSTEM, new InternalCommand.RaiseLevel(2));
         commands.commit(new Command.RotateNodeKey(NodeId.of(3)));
         commands.commit(new Command.QuarantineNode(NodeId.of(4), "lost"));
         return commands;
@@ -265,7 +264,7 @@ final class FuzzTargets {
                 corpus.request());
         JoinResponse response = new JoinResponse(
                 FuzzCorpus.CLUSTER,
-                state.find(NodeId.of(3)).orElseThrow(),
+                JoinResponse.NewNode.of(state.find(NodeId.of(3)).orElseThrow()),
                 corpus.certificate(),
                 List.of(new CaCertificate(2, corpus.authority(), corpus.authority())),
                 "netmap",
@@ -337,7 +336,7 @@ final class FuzzTargets {
             Actor actor =
                     join ? new Actor(Actor.Kind.TOKEN, TokenId.of(1).text(), "192.0.2.1") : TestStateMachine.SYSTEM;
             envelopes.add(StateCodec.encode(
-                    new CommandEnvelope(TestStateMachine.START, actor, new RequestId("fuzz"), command)));
+                    TestStateMachine.envelope(TestStateMachine.START, actor, new RequestId("fuzz"), command)));
         }
         return envelopes;
     }

@@ -17,7 +17,6 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedStateView;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.wire.Heartbeat;
@@ -38,7 +37,6 @@ class KeyRotationSchedulerTest {
 
     @BeforeEach
     void joinNodesSequentially() {
-        commands.raiseLevel(FeatureLevels.LATEST);
         TokenId token = commands.token(1, NodeRole.PEER, 0);
         for (long node = NODES; node >= 1; node--) {
             commands.now = commands.now.plusSeconds(1);

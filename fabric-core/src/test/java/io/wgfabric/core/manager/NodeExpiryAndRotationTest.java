@@ -26,10 +26,10 @@ import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.FabricStateReplica;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.wire.Heartbeat;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -85,7 +85,6 @@ class NodeExpiryAndRotationTest {
     @BeforeEach
     void bootstrap() {
         submit(TestStateMachine.bootstrap("10.0.0.0/24"));
-        submit(new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         controller.tick();
     }
 
@@ -144,7 +143,7 @@ class NodeExpiryAndRotationTest {
                 NODE,
                 new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, List.of())
                         .withOnDemand(true));
-        presence.onGossip("lost", new byte[] {'[', ']'});
+        presence.onGossip("lost", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
         advance(Duration.ofSeconds(21));
         assertTrue(isMember());
         advance(Duration.ofSeconds(1));

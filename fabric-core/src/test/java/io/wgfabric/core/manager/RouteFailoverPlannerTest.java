@@ -22,7 +22,6 @@ import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.FabricStateReplica;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.wire.AgentlessDeviceStatus;
@@ -65,7 +64,6 @@ class RouteFailoverPlannerTest {
     @BeforeEach
     void bootstrap() {
         submit(TestStateMachine.bootstrap(POOL.toString()));
-        submit(new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         submit(new TestStateMachine().createToken(1, NodeRole.PEER, 2));
         for (int number = 1; number <= 2; number++) {
             NodeId node = NodeId.of(number);

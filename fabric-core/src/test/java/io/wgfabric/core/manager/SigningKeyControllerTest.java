@@ -12,7 +12,6 @@ import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.FabricStateReplica;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.state.TestStateMachine;
@@ -47,7 +46,6 @@ class SigningKeyControllerTest {
     @BeforeEach
     void bootstrap() {
         submit(TestStateMachine.bootstrap("10.0.0.0/24"));
-        submit(new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
     }
 
     private void rotate(SigningKeyType key) {

@@ -7,6 +7,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.presence.NodePresenceTracker.Status;
 import io.wgfabric.core.wire.Heartbeat;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -190,7 +191,7 @@ class NodePresenceTrackerTest {
         now = now.plusSeconds(2);
         presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m2", datagram)));
         restarted.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m1", datagram)));
-        presence.onGossip("m1", new byte[] {'[', ']'});
+        presence.onGossip("m1", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
         now = now.plusSeconds(2);
         assertEquals(Status.SUSPECT, presence.status(NODE));
         assertEquals(Status.SUSPECT, restarted.status(NODE));
@@ -198,12 +199,12 @@ class NodePresenceTrackerTest {
 
     @Test
     void managerThatWasLostEarlierDoesNotExtendDeadlines() {
-        presence.onGossip("m1", new byte[] {'[', ']'});
+        presence.onGossip("m1", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
         now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
         presence.recordHeartbeat(NODE, idleHeartbeat());
         now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
         assertEquals(Status.OFFLINE, presence.status(NODE));
-        presence.onGossip("m1", new byte[] {'[', ']'});
+        presence.onGossip("m1", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
         assertEquals(Status.OFFLINE, presence.status(NODE), "the manager's return must not revive the node");
     }
 

@@ -24,7 +24,7 @@ class PresenceGossipTest {
         assertEquals(0, sent.size());
 
         PresenceGossip.requestHeartbeats(log);
-        assertEquals("[]", new String(sent.get(0), UTF_8));
+        assertEquals("{\"heartbeats\":[]}", new String(sent.get(0), UTF_8));
     }
 
     @Test
@@ -44,7 +44,16 @@ class PresenceGossipTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"", "null", "[null]", "[{}]", "{}", "{\"suspects\":null}", "{\"nodes\":[null]}", "{\"new\":1}"})
+            strings = {
+                "",
+                "null",
+                "[]",
+                "{\"heartbeats\":[{}]}",
+                "{}",
+                "{\"suspects\":null}",
+                "{\"tunnels\":[null]}",
+                "{\"new\":1}"
+            })
     void malformedOrUnknownDatagramIsDropped(String text) {
         assertEquals(Optional.empty(), PresenceGossip.decode(text.getBytes(UTF_8)));
     }

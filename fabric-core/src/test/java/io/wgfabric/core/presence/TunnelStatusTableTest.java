@@ -3,6 +3,7 @@ package io.wgfabric.core.presence;
 import static io.wgfabric.api.node.TunnelStatus.direct;
 import static io.wgfabric.api.node.TunnelStatus.viaHub;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
@@ -118,7 +119,11 @@ class TunnelStatusTableTest {
         assertEquals(sender.pairs(ONE), receiver.pairs(ONE));
         sent.clear();
         sender.gossip(log);
-        assertTrue(sent.stream().noneMatch(datagram -> datagram[0] == '{'), "pair reports must be gossiped only once");
+        assertTrue(
+                sent.stream()
+                        .noneMatch(datagram ->
+                                PresenceGossip.decode(datagram).orElseThrow() instanceof PresenceGossip.TunnelReports),
+                "pair reports must be gossiped only once");
         sender.retain(node -> false);
         assertEquals(List.of(), sender.pairs(ONE));
     }
@@ -135,13 +140,18 @@ class TunnelStatusTableTest {
         sender.gossip(ReplicatedLogStub.create(sent::add));
 
         assertTrue(sent.stream().allMatch(datagram -> datagram.length <= ReplicatedLog.MAX_DATAGRAM_BYTES));
-        assertEquals(2, sent.stream().filter(datagram -> datagram[0] == '{').count());
+        assertEquals(
+                2,
+                sent.stream()
+                        .filter(datagram ->
+                                PresenceGossip.decode(datagram).orElseThrow() instanceof PresenceGossip.TunnelReports)
+                        .count());
     }
 
     @Test
     void dropsMalformedPairDatagram() {
         NodePresenceTracker presence = new NodePresenceTracker(() -> now);
-        for (String text : List.of("{", "{}", "{\"nodes\":null}", "{\"nodes\":[{\"node\":\"n-0000000000001\"}]}")) {
+        for (String text : List.of("{", "{}", "{\"tunnels\":null}", "{\"tunnels\":[{\"node\":\"n-0000000000001\"}]}")) {
             presence.onGossip("m1", text.getBytes(java.nio.charset.StandardCharsets.UTF_8));
         }
         assertEquals(List.of(), presence.pairs(ONE));
@@ -160,14 +170,16 @@ class TunnelStatusTableTest {
         now = now.plusSeconds(5);
         sender.recordHeartbeat(ONE, heartbeat().withOnDemand(true));
         sender.gossip(ReplicatedLogStub.create(datagram -> {
-            assertEquals('[', (char) datagram[0]);
+            assertInstanceOf(
+                    PresenceGossip.Heartbeats.class,
+                    PresenceGossip.decode(datagram).orElseThrow());
             receiver.onGossip("m1", datagram);
         }));
         assertEquals(List.of(), receiver.pairs(ONE));
     }
 
     @Test
-    void expiredSessionOfOlderAgentIsUnreachable() {
+    void expiredSessionIsUnreachable() {
         report(ONE, direct(TWO, 181L));
         assertEquals(List.of(TunnelStatus.unreachable(TWO)), table.reportsOf(ONE, now));
     }

@@ -3,7 +3,6 @@ package io.wgfabric.core.replica;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -26,7 +25,6 @@ import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.log.ReplicatedStateMachine;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
-import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.state.model.FabricState;
 import java.time.Duration;
@@ -189,16 +187,6 @@ class ReplicaDivergenceTest {
 
         assertEquals(List.of("[]"), passedOn);
         assertServing("a");
-    }
-
-    /** An older manager passes every datagram except clock readings to its presence tracker. */
-    @Test
-    void olderManagerIgnoresFingerprints() {
-        byte[] datagram = HistoryFingerprint.encode(
-                List.of(HistoryFingerprint.of(state("a"), state("a").revision()).orElseThrow()));
-
-        assertFalse(replica("b").clock().receive("a", datagram));
-        new NodePresenceTracker(InstantSource.system()).onGossip("a", datagram);
     }
 
     @Test

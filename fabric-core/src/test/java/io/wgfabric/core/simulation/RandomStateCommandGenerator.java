@@ -45,6 +45,7 @@ final class RandomStateCommandGenerator {
     static Command bootstrap() {
         return new InternalCommand.BootstrapCluster(
                 ClusterId.of(1),
+                1,
                 List.of(Prefix.parse("10.0.0.0/27"), Prefix.parse("fd00::/64")),
                 Bytes.of(new byte[] {1}),
                 new TreeMap<>(),

@@ -7,14 +7,13 @@ import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.model.FabricState;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Clients that bootstrap the cluster, raise its feature level and then submit random commands. They retry through any
+ * Clients that bootstrap the cluster and then submit random commands. They retry through any
  * manager with the same request ID, possibly while an earlier attempt is still in flight.
  */
 final class SimulatedClients {
@@ -37,8 +36,6 @@ final class SimulatedClients {
         FabricState state = cluster.checker.latestState();
         if (state.cluster() == null) {
             submit(RandomStateCommandGenerator.SYSTEM, RandomStateCommandGenerator.bootstrap());
-        } else if (!SimulatedManager.hasFeatureLevel(state, FeatureLevels.LATEST)) {
-            submit(RandomStateCommandGenerator.SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         } else {
             RandomStateCommandGenerator.GeneratedCommand generated = generator.next(state, cluster.random);
             submit(generated.actor(), generated.command());

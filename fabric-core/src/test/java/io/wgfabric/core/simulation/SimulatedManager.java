@@ -1,6 +1,5 @@
 package io.wgfabric.core.simulation;
 
-import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.StateVersion;
@@ -12,7 +11,7 @@ import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.replica.ReplicatedStateView;
 import io.wgfabric.core.simulation.SimulatedCluster.LogEntry;
 import io.wgfabric.core.state.FabricStateMachine;
-import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.state.model.FabricState;
 import java.time.Duration;
@@ -60,21 +59,11 @@ final class SimulatedManager {
 
     /** Timestamps a command and sends it to the log. The network may lose or duplicate the command and the response. */
     void propose(Actor actor, RequestId request, Command command, Consumer<byte[]> client) {
-        boolean usesClusterTime = hasFeatureLevel(state, FeatureLevels.CLUSTER_TIME);
-        Instant time = usesClusterTime ? clock.clusterTime().orElse(CommandEnvelope.UNKNOWN_TIME) : clock.instant();
-        CommandEnvelope envelope = new CommandEnvelope(
-                time.truncatedTo(ChronoUnit.MILLIS),
-                actor,
-                request,
-                command,
-                usesClusterTime ? clock.uptime() : null,
-                hasFeatureLevel(state, FeatureLevels.PRIVILEGE_SEPARATION) ? id : null);
+        Instant fallback =
+                command instanceof InternalCommand.BootstrapCluster ? clock.instant() : CommandEnvelope.UNKNOWN_TIME;
+        Instant time = clock.clusterTime().orElse(fallback).truncatedTo(ChronoUnit.MILLIS);
+        CommandEnvelope envelope = new CommandEnvelope(time, clock.uptime(), id, actor, request, command);
         cluster.network.send(() -> cluster.commit(StateCodec.encode(envelope), id, client));
-    }
-
-    static boolean hasFeatureLevel(FabricState state, int level) {
-        Cluster cluster = state.cluster();
-        return cluster != null && cluster.level() >= level;
     }
 
     /** Applies the next committed entries, at most {@code limit}. */

@@ -1,7 +1,6 @@
 package io.wgfabric.core.simulation;
 
 import io.wgfabric.core.presence.ClusterClock;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.model.FabricState;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,12 +78,11 @@ final class Simulation {
 
     /**
      * Skews the first manager's clock by one second to decades, or corrects it. The cluster tolerates only a minority
-     * of fast clocks, and only at a feature level with cluster time.
+     * of fast clocks, and only once the cluster exists.
      */
     private void skewClock() {
         long seconds = 0;
-        if (random.nextInt(4) > 0
-                && SimulatedManager.hasFeatureLevel(cluster.checker.latestState(), FeatureLevels.CLUSTER_TIME)) {
+        if (random.nextInt(4) > 0 && cluster.checker.latestState().cluster() != null) {
             seconds = (random.nextBoolean() ? 1 : -1) * (1 + random.nextLong(1L << random.nextInt(31)));
         }
         cluster.managers.get(0).setClockSkew(Duration.ofSeconds(seconds));

@@ -91,12 +91,6 @@ class SimulationMutationTest {
                         "sorted.get(sorted.size() - 1)",
                         "is ahead of"),
                 mutant(
-                        "timestamp of an outdated proposer is trusted",
-                        CORE + "state/FabricStateMachine.java",
-                        "usesClusterTime && proposedUptime == null ? state.time() : ",
-                        "",
-                        "is ahead of"),
-                mutant(
                         "token lifetime is ignored",
                         API + "security/Token.java",
                         "!now.isBefore(expires)",

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,7 +44,6 @@ class AddressAllocationHandlerTest {
 
     @BeforeEach
     void setUp() {
-        machine.raiseLevel(2);
         token = machine.token(1, NodeRole.PEER, 0);
     }
 
@@ -66,6 +66,20 @@ class AddressAllocationHandlerTest {
     private List<Address> join(long node) {
         machine.join(token, node).orThrow();
         return machine.node(node).addresses();
+    }
+
+    /** Joins with a token for the node's name. An ordinary token cannot claim a name that has a reservation. */
+    private List<Address> joinByName(long node) {
+        machine.join(namedToken(node, null), node).orThrow();
+        return machine.node(node).addresses();
+    }
+
+    private TokenId namedToken(long node, @Nullable Address address) {
+        TokenId id = TokenId.of(machine.state.tokens().size() + 100L);
+        NodeName name = new NodeName("node" + node);
+        machine.commit(new InternalCommand.CreateToken(
+                id, NodeRole.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), address, false, null, null, name));
+        return id;
     }
 
     private AddressStatus status(String address) {
@@ -158,7 +172,7 @@ class AddressAllocationHandlerTest {
         assertEquals(AddressStatus.State.RESERVED, status("10.0.0.1").state());
 
         assertEquals(addresses("10.0.0.2"), join(1));
-        assertEquals(addresses("10.0.0.1"), join(7));
+        assertEquals(addresses("10.0.0.1"), joinByName(7));
         assertEquals(AddressStatus.State.LEASED, status("10.0.0.1").state());
         assertEquals(new NodeName("node7"), status("10.0.0.1").reservedFor());
     }
@@ -166,12 +180,12 @@ class AddressAllocationHandlerTest {
     @Test
     void reservationSurvivesNodeRemoval() {
         reserve("10.0.0.1", "node7").orThrow();
-        join(7);
+        joinByName(7);
         remove(7).orThrow();
         machine.now = machine.now.plus(ClusterLimits.ADDRESS_COOL_DOWN.dividedBy(2));
 
         assertEquals(addresses("10.0.0.2"), join(1));
-        assertEquals(addresses("10.0.0.1"), join(7));
+        assertEquals(addresses("10.0.0.1"), joinByName(7));
     }
 
     @Test
@@ -181,16 +195,16 @@ class AddressAllocationHandlerTest {
             join(node);
         }
         assertEquals(Reason.POOL_EXHAUSTED, reasonOf(machine.join(token, 19)));
-        assertEquals(addresses("10.0.0.14"), join(20));
+        assertEquals(addresses("10.0.0.14"), joinByName(20));
     }
 
     @Test
     void leasedAddressCanBeReservedOnlyForItsNode() {
-        join(1);
+        joinByName(1);
         assertEquals(Reason.ADDRESS_TAKEN, reasonOf(reserve("10.0.0.1", "node2")));
         reserve("10.0.0.1", "node1").orThrow();
         assertEquals(
-                "address 10.0.0.1 is reserved for node node1; drop that first with 'fabric ipam release 10.0.0.1'",
+                "address 10.0.0.1 is reserved for node node1; release it first with 'fabric ipam release 10.0.0.1'",
                 messageOf(reserve("10.0.0.1", "node2")));
     }
 
@@ -202,7 +216,7 @@ class AddressAllocationHandlerTest {
         reserve("10.0.0.5", "node1").orThrow();
         assertEquals(Reason.ADDRESS_TAKEN, reasonOf(reserve("10.0.0.6", "node1")));
 
-        assertEquals(addresses("10.0.0.5", "fd00:7::99"), join(1));
+        assertEquals(addresses("10.0.0.5", "fd00:7::99"), joinByName(1));
     }
 
     @ParameterizedTest
@@ -233,12 +247,12 @@ class AddressAllocationHandlerTest {
     @Test
     void coolDownContinuesAfterReservationIsDeleted() {
         reserve("10.0.0.1", "node7").orThrow();
-        join(7);
+        joinByName(7);
         remove(7).orThrow();
         release("10.0.0.1").orThrow();
 
         assertEquals(AddressStatus.State.RESTING, status("10.0.0.1").state());
-        assertEquals(addresses("10.0.0.2"), join(7));
+        assertEquals(addresses("10.0.0.2"), joinByName(7));
         release("10.0.0.1").orThrow();
         assertEquals(addresses("10.0.0.1"), join(8));
     }
@@ -291,7 +305,8 @@ class AddressAllocationHandlerTest {
         machine.commit(machine.createTokenWithAddress(2, Address.parse("10.0.0.5")));
 
         assertEquals(Reason.ADDRESS_TAKEN, reasonOf(machine.join(TokenId.of(2), 6)));
-        machine.join(TokenId.of(2), 5).orThrow();
+        machine.commit(new Command.RevokeToken(TokenId.of(2), false));
+        machine.join(namedToken(5, Address.parse("10.0.0.5")), 5).orThrow();
         assertEquals(addresses("10.0.0.5"), machine.node(5).addresses());
     }
 
@@ -315,11 +330,5 @@ class AddressAllocationHandlerTest {
                 "PoolUsage[pool=10.0.0.0/28, size=14, leased=1, reserved=1, resting=1]",
                 view.pools().get(0).toString());
         assertTrue(view.address(Address.parse("10.0.0.15")).isEmpty());
-    }
-
-    @Test
-    void addPoolRequiresFeatureLevelTwo() {
-        TestStateMachine levelOneMachine = TestStateMachine.bootstrapped("10.0.0.0/28");
-        levelOneMachine.assertRejects(Reason.LEVEL_TOO_LOW, ADMIN, new Command.AddPool(Prefix.parse("10.1.0.0/28")));
     }
 }

@@ -40,7 +40,6 @@ class AgentlessDeviceHandlerTest {
 
     @BeforeEach
     void setUp() {
-        machine.raiseLevel(FeatureLevels.LATEST);
         machine.joinManager(machine.token(1, NodeRole.MGMT, 1), 1).orThrow();
         machine.commit(setGateways(100, 51_822));
     }

@@ -16,7 +16,6 @@ import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.state.InternalCommand.UseSigningKey;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests rotation of the CA key, including replacement of the certificates that the old CA issued. */
@@ -27,11 +26,6 @@ class CaKeyRotationTest {
     private static final Bytes SIGNER_CERT = Bytes.of(new byte[] {4});
 
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-
-    @BeforeEach
-    void setUp() {
-        machine.raiseLevel(2);
-    }
 
     private static RotateSigningKey rotation(int generation) {
         return rotation(SigningKeyType.AUTHORITY, generation, CROSS_CERT, SIGNER_CERT);
@@ -65,16 +59,16 @@ class CaKeyRotationTest {
         machine.commit(rotation(2));
         assertEquals(NEW_CA_CERT, publicKey("authority-key-2"));
         assertEquals(CROSS_CERT, publicKey("authority-cross-2"));
-        assertNotEquals(SIGNER_CERT, publicKey("config-key"));
+        assertNotEquals(SIGNER_CERT, publicKey("config-key-1"));
 
         machine.commit(activate(SigningKeyType.AUTHORITY, 2));
-        assertEquals(SIGNER_CERT, publicKey("config-key"));
+        assertEquals(SIGNER_CERT, publicKey("config-key-1"));
         assertEquals(oldCaCert, cluster().caCertificate());
 
         machine.commit(retire(SigningKeyType.AUTHORITY, 1));
         assertEquals(NEW_CA_CERT, cluster().caCertificate());
         assertEquals(
-                "[config-key]", machine.state.keyring().publicKeys().keySet().toString());
+                "[config-key-1]", machine.state.keyring().publicKeys().keySet().toString());
         assertEquals(
                 "[authority-key-2]", machine.state.keyring().secrets().keySet().toString());
     }
@@ -150,7 +144,7 @@ class CaKeyRotationTest {
             machine.commit(retire(SigningKeyType.AUTHORITY, generation - 1));
         }
         assertEquals(
-                "[config-key]", machine.state.keyring().publicKeys().keySet().toString());
+                "[config-key-1]", machine.state.keyring().publicKeys().keySet().toString());
         assertEquals(
                 "[authority-key-4]", machine.state.keyring().secrets().keySet().toString());
     }

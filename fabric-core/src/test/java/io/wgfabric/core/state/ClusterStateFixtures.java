@@ -48,6 +48,6 @@ public final class ClusterStateFixtures {
      */
     public static FabricState withoutBookkeeping(FabricState after, FabricState before) {
         return new StateTransaction(after, before.revision(), before.time(), Actor.system("test"))
-                .toState(before.requests(), before.audit(), after.routineAudit());
+                .toState(before.requests(), before.audit(), before.routineAudit());
     }
 }

@@ -4,7 +4,6 @@ import static io.wgfabric.core.state.TestStateMachine.START;
 import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
 import static io.wgfabric.core.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,15 +28,11 @@ import io.wgfabric.api.security.Token;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.state.model.IdempotencyTable;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests how the cluster handles a manager with a wrong clock. One such clock must not advance the time in the
@@ -52,19 +47,13 @@ class ClusterTimeResetHandlerTest {
     }
 
     private CommandOutcome propose(String request, Instant time, Instant uptime, Command command) {
-        return machine.apply(new CommandEnvelope(time, SYSTEM, new RequestId(request), command, uptime));
+        return machine.apply(new CommandEnvelope(time, uptime, "m1", SYSTEM, new RequestId(request), command));
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"PT61S", "PT48H", "PT438000H"})
-    void unsynchronizedProposerDoesNotAdvanceTime(Duration ahead) {
-        machine.raiseLevel(FeatureLevels.CLUSTER_TIME);
+    @Test
+    void unsynchronizedProposerDoesNotAdvanceTime() {
         TokenId token = machine.token(1, NodeRole.PEER, 5);
-        Instant skewedTime = START.plus(ahead);
 
-        machine.apply(new CommandEnvelope(
-                        skewedTime, SYSTEM, new RequestId("old"), machine.createToken(2, NodeRole.PEER, 1)))
-                .orThrow();
         propose("unknown", CommandEnvelope.UNKNOWN_TIME, START, machine.createToken(3, NodeRole.PEER, 1))
                 .orThrow();
 
@@ -73,23 +62,9 @@ class ClusterTimeResetHandlerTest {
         assertEquals(Token.State.VALID, stateOf(token));
     }
 
-    @Test
-    void usesProposerClockBelowFeatureLevelThree() {
-        machine.raiseLevel(2);
-        Instant skewedTime = START.plus(Duration.ofDays(2));
-        machine.apply(new CommandEnvelope(
-                        skewedTime, SYSTEM, new RequestId("old"), machine.createToken(2, NodeRole.PEER, 1)))
-                .orThrow();
-
-        assertEquals(skewedTime, machine.state.time());
-        assertEquals(skewedTime, machine.state.uptime());
-        assertFalse(new String(StateCodec.encode(machine.state), StandardCharsets.UTF_8).contains("\"running\""));
-    }
-
     /** Tests that the idempotency table's entries expire even if the wall clock stops or jumps. */
     @Test
     void storedOutcomesExpireByClusterUptime() {
-        machine.raiseLevel(FeatureLevels.CLUSTER_TIME);
         CommandOutcome first = propose("first", START, START, machine.createToken(1, NodeRole.PEER, 1));
         IdempotencyTable full = machine.state.requests();
         for (int i = full.order().size(); i < ClusterLimits.MAX_RETAINED_OUTCOMES; i++) {
@@ -110,14 +85,8 @@ class ClusterTimeResetHandlerTest {
                 propose("next", CommandEnvelope.UNKNOWN_TIME, START.plus(ClusterLimits.OUTCOME_RETENTION), next));
     }
 
-    /**
-     * Verifies that resetting the cluster time repairs wrong timestamps. This must work even if the cluster was
-     * upgraded after they were written. The feature level determines which cause is recorded for a quarantine.
-     */
-    @ParameterizedTest
-    @CsvSource({"2, 3", "2, 10", "10, 10"})
-    void setTimeRepairsTimestampsFromWrongClock(int initialLevel, int repairLevel) {
-        machine.raiseLevel(initialLevel);
+    @Test
+    void setTimeRepairsTimestampsFromWrongClock() {
         TokenId earlierToken = machine.token(1, NodeRole.PEER, 9);
         for (int node = 1; node <= 3; node++) {
             machine.join(earlierToken, node).orThrow();
@@ -132,9 +101,6 @@ class ClusterTimeResetHandlerTest {
         machine.commit(new Command.RemoveNode(NodeId.of(3), "gone"));
         assertEquals(Token.State.EXPIRED, stateOf(earlierToken));
 
-        if (repairLevel > initialLevel) {
-            machine.raiseLevel(repairLevel);
-        }
         machine.now = START.plusSeconds(60);
         List<Event> events =
                 machine.apply(SYSTEM, new Command.SetTime()).orThrow().events();
@@ -164,7 +130,6 @@ class ClusterTimeResetHandlerTest {
 
     @Test
     void setTimeRequiresAdminAndKnownClusterTime() {
-        machine.raiseLevel(FeatureLevels.CLUSTER_TIME);
         machine.commit(new Command.CreateOperator(
                 new Operator(OperatorId.of(2), "op", Operator.AccessLevel.OPERATOR, Bytes.of(new byte[32]))));
         Actor operator = new Actor(Actor.Kind.OPERATOR, OperatorId.of(2).text(), "");

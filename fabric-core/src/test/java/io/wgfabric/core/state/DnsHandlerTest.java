@@ -30,11 +30,8 @@ class DnsHandlerTest {
 
     @ParameterizedTest
     @CsvSource({"*.apps, 192.0.2.1", "a.b, 192.0.2.1", "_a, 192.0.2.1", "ipp, 0 0 631 printer", "info, \"text\""})
-    void newKindOfRecordNeedsFeatureLevel(String name, String target) {
-        machine.raiseLevel(FeatureLevels.MIGRATION - 1);
+    void acceptsEveryKindOfRecord(String name, String target) {
         machine.commit(add("printer", "192.0.2.9"));
-        assertRejects(Reason.LEVEL_TOO_LOW, add(name, target));
-        machine.raiseLevel(FeatureLevels.MIGRATION);
         machine.commit(add(name, target));
     }
 
@@ -68,7 +65,6 @@ class DnsHandlerTest {
 
     @Test
     void serviceNeedsApprovedNodeAndProtectsItsName() {
-        machine.raiseLevel(FeatureLevels.MIGRATION);
         var token = machine.token(1, NodeRole.PEER, 0);
         Command service = add("_db._tcp", "0 0 5432 node1");
         assertRejects(Reason.NODE_UNKNOWN, service);
@@ -83,7 +79,6 @@ class DnsHandlerTest {
 
     @Test
     void limitsTotalLength() {
-        machine.raiseLevel(FeatureLevels.MIGRATION);
         String text = '"' + "x".repeat(994) + '"';
         IntStream.range(100, 228).forEach(n -> machine.commit(add("t" + n, text)));
         assertRejects(Reason.LIMIT_REACHED, add("one-more", "192.0.2.1"));

@@ -6,6 +6,7 @@ import static io.wgfabric.core.state.TestStateMachine.reasonOf;
 import static io.wgfabric.core.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,25 +26,26 @@ import io.wgfabric.core.codec.CodecException;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.replica.FabricStateReplica;
-import io.wgfabric.core.state.model.CommandEnvelope;
+import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the cluster's feature level (cluster protocol version) rises only once all managers support it. */
+/** Tests that the cluster's feature level rises only once all managers support it. */
 class FeatureLevelTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
     private final TokenId token = machine.token(1, NodeRole.MGMT, 5);
 
-    private static ManagerEndpoints services(@Nullable Integer level) {
+    private static ManagerEndpoints services(int level) {
         return new ManagerEndpoints("m:7443", "m:7800", level, null);
     }
 
-    private CommandOutcome join(long id, @Nullable Integer level) {
+    private CommandOutcome join(long id, int level) {
         Command join = TestStateMachine.joinNode(token, id, NodeRole.MGMT, services(level));
         return machine.apply(new Actor(Actor.Kind.TOKEN, token.text(), ""), join);
     }
@@ -59,7 +61,7 @@ class FeatureLevelTest {
     @Test
     void raisesLevelOnlyWhenAllManagersSupportIt() {
         join(1, 2).orThrow();
-        join(2, null).orThrow();
+        join(2, 1).orThrow();
 
         CommandOutcome early = raise(2);
         assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(early));
@@ -99,7 +101,7 @@ class FeatureLevelTest {
     void rejectsOutdatedManagerWithoutConsumingToken() {
         raise(2).orThrow();
 
-        CommandOutcome rejected = join(1, null);
+        CommandOutcome rejected = join(1, 1);
         assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(rejected));
         assertTrue(messageOf(rejected).contains("install a newer version"));
         assertEquals(0, machine.token(token).used());
@@ -122,10 +124,58 @@ class FeatureLevelTest {
         Node node = machine.node(1);
 
         CommandOutcome rejected =
-                machine.apply(SYSTEM, new InternalCommand.UpdateNode(node.id(), node.endpoints(), services(null)));
+                machine.apply(SYSTEM, new InternalCommand.UpdateNode(node.id(), node.endpoints(), services(1)));
 
         assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(rejected));
         assertEquals(2, Objects.requireNonNull(machine.node(1).services()).maxFeatureLevel());
+    }
+
+    @Test
+    void rejectsCommandOfNextLevelAndNamesOutdatedManagers() {
+        Command next = new Command.Internal() {
+            @Override
+            public int requiredFeatureLevel() {
+                return 2;
+            }
+        };
+        join(1, 2).orThrow();
+        join(2, 1).orThrow();
+
+        CommandHandlerResult result =
+                FeatureLevelUpgradeHandler.validate(ClusterStateFixtures.transaction(machine.state), "subject", next);
+
+        assertEquals(Reason.LEVEL_TOO_LOW, Objects.requireNonNull(result).reason());
+        assertTrue(result.message().toString().endsWith("these managers: node2"), result.message()::toString);
+        machine.commit(new Command.RemoveNode(NodeId.of(2), "outdated"));
+        raise(2).orThrow();
+        assertNull(
+                FeatureLevelUpgradeHandler.validate(ClusterStateFixtures.transaction(machine.state), "subject", next));
+    }
+
+    /** A gate at or below the oldest supported level is always open, so the code behind it must be deleted. */
+    @Test
+    void everyGateIsAboveOldestSupportedLevel() throws IllegalAccessException {
+        for (Field gate : FeatureLevels.class.getFields()) {
+            int level = gate.getInt(null);
+            assertTrue(level <= FeatureLevels.LATEST, gate.getName() + " is above the latest level");
+            assertTrue(
+                    level > FeatureLevels.OLDEST_SUPPORTED
+                            || Set.of("OLDEST_SUPPORTED", "LATEST").contains(gate.getName()),
+                    "delete the gate " + gate.getName() + " and the code for the levels below it");
+        }
+    }
+
+    @Test
+    void levelOutsideSupportedRangeIsIncompatible() {
+        int oldest = FeatureLevels.OLDEST_SUPPORTED;
+
+        assertEquals(Optional.empty(), FeatureLevels.findIncompatibility(oldest, oldest));
+        assertTrue(FeatureLevels.findIncompatibility(oldest + 1, oldest)
+                .orElseThrow()
+                .contains("too old"));
+        assertTrue(FeatureLevels.findIncompatibility(oldest - 1, oldest)
+                .orElseThrow()
+                .contains("too new"));
     }
 
     @Test
@@ -160,7 +210,7 @@ class FeatureLevelTest {
         InMemoryReplicatedLog log = new InMemoryReplicatedLog();
         try (FabricStateReplica fabric = FabricStateReplica.open(log, () -> TestStateMachine.START)) {
             submitTo(fabric, SYSTEM, "first", TestStateMachine.bootstrap("10.0.0.0/24"));
-            byte[] known = StateCodec.encode(new CommandEnvelope(
+            byte[] known = StateCodec.encode(TestStateMachine.envelope(
                     TestStateMachine.START, SYSTEM, new RequestId("x"), new InternalCommand.RaiseLevel(2)));
             byte[] unknown = new String(known, StandardCharsets.UTF_8)
                     .replace("raise-level/1", "fold-space/3")

@@ -18,6 +18,8 @@ import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -77,12 +79,8 @@ public final class GoldenSnapshotFixtures {
         states.put("state-1-routing", withRouting());
         states.put("state-1-preshared", withPresharedKeys());
         states.put(
-                "state-1-routine",
-                ClusterStateFixtures.transaction(baseState()).toState(requests(), audit(null), audit(NODE.text())));
+                "state-1-routine", ClusterStateFixtures.transaction(baseState()).toState(requests(), audit(), audit()));
         states.put("state-1-policy", withPolicy());
-        states.put(
-                "state-1-running",
-                ClusterStateFixtures.with(baseState(), requests().withUptime(LATER)));
         states.put("state-1-devices", withDevice(null));
         states.put("state-1-imported-device", withDevice(new DeviceTunnelOptions(null, 25, null)));
         states.put("state-1-bypassed", withBypassedHub());
@@ -114,7 +112,7 @@ public final class GoldenSnapshotFixtures {
                 manager.tags(),
                 new Node.Enrollment(
                         manager.role(), manager.addresses(), manager.token(), TIME, true, Duration.ofMinutes(20)),
-                new Node.Status(Node.State.QUARANTINED, TIME, "lost", LATER, operator),
+                new Node.Status(Node.State.QUARANTINED, TIME, Message.text("lost"), LATER, operator),
                 new Node.KeyState(manager.keys(), null, null),
                 new Node.Connectivity(manager.endpoints(), manager.services(), null));
         Duration grace = Duration.ofMinutes(20);
@@ -124,14 +122,14 @@ public final class GoldenSnapshotFixtures {
                 new NodeName("gone"),
                 new TreeSet<>(),
                 new Node.Enrollment(NodeRole.PEER, List.of(), TOKEN, TIME, false, null),
-                new Node.Status(Node.State.PENDING, TIME, "waits for approval", null, operator),
+                new Node.Status(Node.State.PENDING, TIME, Message.text("waits for approval"), null, operator),
                 new Node.KeyState(new NodePublicKeys(key(6), key(7)), null, null),
                 new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
         return ClusterStateFixtures.modify(base, draft -> {
             draft.updateNode(quarantined);
             draft.tokens = draft.tokens.plus(approvalToken.id(), approvalToken);
-            draft.removedNodes =
-                    TombstoneTable.of(List.of(new RemovedNode(removed, LATER, "nobody knew it", operator)));
+            draft.removedNodes = TombstoneTable.of(
+                    List.of(new RemovedNode(removed, LATER, Message.text("nobody knew it"), operator)));
         });
     }
 
@@ -238,7 +236,7 @@ public final class GoldenSnapshotFixtures {
                 new NodeName("shop-7"),
                 new TreeSet<>(),
                 new Node.Enrollment(NodeRole.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90)),
-                new Node.Status(Node.State.ACTIVE, TIME, "joined", null, null),
+                new Node.Status(Node.State.ACTIVE, TIME, Message.text("joined"), null, Actor.system("test")),
                 new Node.KeyState(new NodePublicKeys(key(9), key(9)), null, null),
                 new Node.Connectivity(
                         NodeEndpoints.NONE, null, new NodeRoutingConfig(null, site, site, site, NODE, null, tunnel)));
@@ -256,7 +254,7 @@ public final class GoldenSnapshotFixtures {
                 new NodeName("m1"),
                 new TreeSet<>(List.of("core")),
                 new Node.Enrollment(NodeRole.MGMT, managerAddresses, TOKEN, TIME, false, null),
-                new Node.Status(Node.State.ACTIVE, LATER, "joined", null, null),
+                new Node.Status(Node.State.ACTIVE, LATER, Message.text("joined"), null, Actor.system("test")),
                 new Node.KeyState(KEYS, null, new KeyRotation(KeyRotation.Phase.REKEY_SPARE, TIME, new Revision(40))),
                 new Node.Connectivity(ENDPOINTS, SERVICES, null));
         Node peer = new Node(
@@ -264,7 +262,7 @@ public final class GoldenSnapshotFixtures {
                 new NodeName("p1"),
                 new TreeSet<>(),
                 new Node.Enrollment(NodeRole.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null),
-                new Node.Status(Node.State.QUARANTINED, LATER, "lost", null, null),
+                new Node.Status(Node.State.QUARANTINED, LATER, Message.text("lost"), null, Actor.system("test")),
                 new Node.KeyState(new NodePublicKeys(key(4), key(5)), null, null),
                 new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
 
@@ -293,7 +291,7 @@ public final class GoldenSnapshotFixtures {
                 tokens(),
                 addresses(leases, List.of(v4, v6)),
                 requests(),
-                audit(null),
+                audit(),
                 AuditLogHashChain.empty());
     }
 
@@ -355,8 +353,9 @@ public final class GoldenSnapshotFixtures {
                         LATER);
     }
 
-    /** Returns an audit log with two entries. The manager is null in the format below feature level 4. */
-    private static AuditLogHashChain audit(@Nullable String manager) {
+    /** Returns an audit log with two entries. */
+    private static AuditLogHashChain audit() {
+        String manager = NODE.text();
         return AuditLogHashChain.empty()
                 .append(
                         ClusterLimits.MAX_AUDIT_ENTRIES,
@@ -369,7 +368,7 @@ public final class GoldenSnapshotFixtures {
                                 "join-node",
                                 NODE.text(),
                                 "accepted",
-                                "name m1",
+                                MessageCode.NODE_NAME.with("m1"),
                                 manager,
                                 AuditLogHashChain.INITIAL_HASH))
                 .append(
@@ -383,7 +382,7 @@ public final class GoldenSnapshotFixtures {
                                 "remove-node",
                                 "n0000000000000",
                                 "node-unknown",
-                                "no node",
+                                MessageCode.POOL_IN_USE.with("10.80.0.0/16", MessageCode.POOL_USED_BY_HUB.with("m1")),
                                 manager,
                                 AuditLogHashChain.INITIAL_HASH));
     }

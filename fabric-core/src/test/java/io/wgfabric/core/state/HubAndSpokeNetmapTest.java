@@ -50,7 +50,6 @@ class HubAndSpokeNetmapTest {
 
     @BeforeEach
     void setUpHubAndTwoSpokes() {
-        machine.raiseLevel(FeatureLevels.LATEST);
         token = machine.token(1, NodeRole.PEER, 0);
         for (int node = 1; node <= 3; node++) {
             machine.join(token, node).orThrow();

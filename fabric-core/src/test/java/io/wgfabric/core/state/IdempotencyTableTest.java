@@ -73,7 +73,7 @@ class IdempotencyTableTest {
     @Test
     void fullTableRejectsNewCommandsButServesRetries() {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-        CommandEnvelope first = new CommandEnvelope(
+        CommandEnvelope first = TestStateMachine.envelope(
                 START, TestStateMachine.SYSTEM, new RequestId("first"), machine.createToken(1, NodeRole.PEER, 1));
         CommandOutcome firstOutcome = machine.apply(first);
         int firstIndex = 1_000;
@@ -82,14 +82,14 @@ class IdempotencyTableTest {
         FabricState before = ClusterStateFixtures.with(machine.state, full);
         assertEquals(ClusterLimits.MAX_RETAINED_OUTCOMES, full.order().size());
 
-        CommandEnvelope second = new CommandEnvelope(
+        CommandEnvelope second = TestStateMachine.envelope(
                 START, TestStateMachine.SYSTEM, new RequestId("second"), machine.createToken(2, NodeRole.PEER, 1));
         FabricStateMachine.ApplyResult rejected = apply(before, second);
         assertSame(Reason.TOO_MANY_REQUESTS, TestStateMachine.reasonOf(rejected.outcome()));
         assertSame(before, rejected.state(), "the state must be unchanged so that the request ID can be retried");
         assertEquals(firstOutcome, apply(before, first).outcome());
 
-        CommandEnvelope later = new CommandEnvelope(
+        CommandEnvelope later = TestStateMachine.envelope(
                 START.plus(ClusterLimits.OUTCOME_RETENTION),
                 TestStateMachine.SYSTEM,
                 second.request(),

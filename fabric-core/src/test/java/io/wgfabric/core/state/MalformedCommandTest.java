@@ -51,6 +51,7 @@ class MalformedCommandTest {
         return Stream.of(
                 new InternalCommand.BootstrapCluster(
                         ClusterId.of(2),
+                        1,
                         List.of(Prefix.parse("10.0.0.0/24")),
                         Bytes.of(new byte[1]),
                         new TreeMap<>(),
@@ -96,7 +97,7 @@ class MalformedCommandTest {
         TokenId token = machine.token(1, NodeRole.PEER, 0);
         machine.join(token, 1).orThrow();
         machine.commit(new Command.RotateNodeKey(NodeId.of(1)));
-        CommandEnvelope envelope = new CommandEnvelope(machine.now, SYSTEM, new RequestId("damaged"), command);
+        CommandEnvelope envelope = TestStateMachine.envelope(machine.now, SYSTEM, new RequestId("damaged"), command);
         JsonNode root = Json.mapper().readTree(StateCodec.encode(envelope));
         List<byte[]> mutants = new ArrayList<>();
         for (Runnable mutation : fieldRemovals(root)) {

@@ -46,13 +46,8 @@ class NameGuardTest {
     private final TokenId guests = machine.token(1, NodeRole.PEER, 0);
 
     NameGuardTest() {
-        machine.raiseLevel(FeatureLevels.STRICT_GRANTS - 1);
         machine.joinManager(machine.token(2, NodeRole.MGMT, 1), 100).orThrow();
         machine.commit(importDevices());
-    }
-
-    private void upgrade() {
-        machine.raiseLevel(FeatureLevels.STRICT_GRANTS);
     }
 
     static List<Command> references() {
@@ -130,7 +125,6 @@ class NameGuardTest {
     @ValueSource(
             strings = {"localhost", "ip6-localhost", "wpad", "isatap", "2130706433", "0x7f000001", "n-0000000000009"})
     void rejectsReservedNameEverywhere(String text) {
-        upgrade();
         NodeName name = new NodeName(text);
         machine.commit(join(guests, 1, DB));
 
@@ -152,7 +146,6 @@ class NameGuardTest {
     @ParameterizedTest
     @MethodSource("references")
     void nameNeedsApprovalBeforeReferenceAndStaysProtectedAfterRemoval(Command reference) {
-        upgrade();
         machine.commit(join(guests, 1, DB));
         assertRejected(Reason.NODE_WRONG_STATE, reference);
         machine.assertRejects(Reason.NOT_ALLOWED, TestStateMachine.peerActor(1), new Command.ApproveNode(FIRST));
@@ -171,7 +164,6 @@ class NameGuardTest {
 
     @Test
     void oldNameOfRenamedNodeIsProtectedWhilePolicyCanBeReverted() {
-        upgrade();
         machine.commit(join(guests, 1, new NodeName("host")));
         machine.commit(new Command.RenameNode(FIRST, DB));
         machine.commit(allow("node:db"));
@@ -186,8 +178,6 @@ class NameGuardTest {
 
     @Test
     void tokenProtectsItsNameAndAssignsItToDevice() {
-        assertRejected(Reason.LEVEL_TOO_LOW, createToken(NodeRole.DEVICE, DB, false));
-        upgrade();
         TokenId token = token(NodeRole.DEVICE, DB, false);
 
         assertRejected(Reason.NOT_ALLOWED, join(guests, 1, DB));
@@ -199,7 +189,6 @@ class NameGuardTest {
 
     @Test
     void pendingNodeGetsProtectedNameOnlyByApproval() {
-        upgrade();
         machine.commit(new Command.ReserveAddress(ADDRESS, DB));
         TokenId token = token(NodeRole.PEER, null, true);
         machine.commit(join(token, 1, DB));
@@ -217,7 +206,6 @@ class NameGuardTest {
 
     @Test
     void quarantinedNodeCannotAcquireReference() {
-        upgrade();
         machine.commit(join(guests, 1, DB));
         machine.commit(new Command.QuarantineNode(FIRST, "suspicious", Duration.ofMinutes(1)));
 
@@ -226,7 +214,6 @@ class NameGuardTest {
 
     @Test
     void ephemeralReplacementInheritsNeitherApprovalNorPrivilegedAddress() {
-        upgrade();
         TokenId token = token(NodeRole.PEER, null, false);
         machine.commit(join(token, 1, DB));
         machine.commit(new Command.ApproveNode(FIRST));
@@ -238,21 +225,5 @@ class NameGuardTest {
 
         assertTrue(machine.node(2).isSelfNamed());
         assertNotEquals(address, machine.node(2).addresses().get(0));
-    }
-
-    @Test
-    void upgradeKeepsExistingNodesAndTheirEphemeralReplacements() {
-        TokenId token = token(NodeRole.PEER, null, false);
-        machine.commit(allow("node:db"));
-        machine.commit(join(token, 1, DB));
-        machine.commit(join(guests, 2, new NodeName("wpad")));
-        upgrade();
-
-        references().forEach(machine::commit);
-        machine.commit(new Command.RenameNode(NodeId.of(2), new NodeName("proxy")));
-        machine.commit(new Command.RemoveNode(FIRST, "offline"));
-
-        assertRejected(Reason.NOT_ALLOWED, join(token(NodeRole.PEER, null, false), 3, DB));
-        machine.commit(join(token, 3, DB));
     }
 }

@@ -40,7 +40,6 @@ class NodeApprovalTest {
     }
 
     private void joinPending() {
-        machine.raiseLevel(FeatureLevels.LATEST);
         createApprovalToken(NodeRole.PEER).orThrow();
         machine.join(token, 1).orThrow();
     }
@@ -102,13 +101,7 @@ class NodeApprovalTest {
 
     @Test
     void managerTokenCannotRequireApproval() {
-        machine.raiseLevel(FeatureLevels.LATEST);
         assertEquals(Reason.INVALID, reasonOf(createApprovalToken(NodeRole.MGMT)));
-    }
-
-    @Test
-    void approvalRequiresFeatureLevelTwo() {
-        assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(createApprovalToken(NodeRole.PEER)));
     }
 
     @Test
@@ -117,6 +110,5 @@ class NodeApprovalTest {
         var explicit = new InternalCommand.CreateToken(
                 plain.token(), NodeRole.PEER, null, plain.ttl(), 1, plain.tags(), null, false, false, null, null);
         assertEquals(plain, explicit);
-        assertEquals(1, plain.contentFeatureLevel());
     }
 }

@@ -30,7 +30,6 @@ class NodeCommandHandlerTest {
 
     @BeforeEach
     void joinTwoPeers() {
-        machine.raiseLevel(FeatureLevels.LATEST);
         token = machine.token(1, NodeRole.PEER, 0);
         machine.join(token, 1).orThrow();
         machine.join(token, 2).orThrow();

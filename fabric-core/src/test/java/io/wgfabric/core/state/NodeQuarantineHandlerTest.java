@@ -28,7 +28,6 @@ class NodeQuarantineHandlerTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/8");
 
     private TokenId joinPeersAtLatestLevel(int count) {
-        machine.raiseLevel(FeatureLevels.LATEST);
         TokenId token = machine.token(1, NodeRole.PEER, 0);
         for (int i = 1; i <= count; i++) {
             machine.join(token, i).orThrow();
@@ -99,12 +98,6 @@ class NodeQuarantineHandlerTest {
         }) {
             machine.assertRejects(Reason.INVALID, SYSTEM, new Command.QuarantineNode(NODE, "suspicious", period));
         }
-    }
-
-    @Test
-    void timedQuarantineRequiresFeatureLevelTwo() {
-        machine.join(machine.token(1, NodeRole.PEER, 1), 1).orThrow();
-        machine.assertRejects(Reason.LEVEL_TOO_LOW, SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS));
     }
 
     @Test

@@ -28,7 +28,6 @@ class NodeUpdateAuditLogTest {
 
     @Test
     void frequentNodeUpdatesDoNotEvictAdministrativeEntries() {
-        machine.raiseLevel(FeatureLevels.PRIVILEGE_SEPARATION);
         machine.join(machine.token(4, NodeRole.PEER, 1), 5).orThrow();
         List<AuditEntry> adminEntries = List.copyOf(machine.state.auditEntries());
 
@@ -42,16 +41,5 @@ class NodeUpdateAuditLogTest {
         assertEquals(ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES, routine.entries().size());
         assertEquals(ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES + 10, routine.count());
         assertTrue(routine.isIntact());
-    }
-
-    @Test
-    void usesSingleAuditLogBelowFeatureLevelFour() {
-        machine.join(machine.token(4, NodeRole.PEER, 1), 5).orThrow();
-        changeEndpoint(1);
-
-        assertEquals(
-                "update-node",
-                machine.state.audit().entries().lastEntry().getValue().action());
-        assertEquals(0, machine.state.routineAudit().count());
     }
 }

@@ -15,7 +15,6 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.core.codec.GoldenFileFixtures;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -24,11 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the management of API credentials. Covers creation, revocation and the permissions of each access level. */
 class OperatorCredentialHandlerTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-
-    @BeforeEach
-    void setUp() {
-        machine.raiseLevel(2);
-    }
 
     private static Actor operator(long id) {
         return new Actor(Actor.Kind.OPERATOR, OperatorId.of(id).text(), "");
@@ -48,7 +42,6 @@ class OperatorCredentialHandlerTest {
 
     @Test
     void userAccessRequiresProviderAndFollowsAccessLevel() {
-        machine.raiseLevel(FeatureLevels.LATEST);
         Actor admin = user(AccessLevel.ADMIN, "alice");
         machine.assertRejects(Reason.NOT_ALLOWED, admin, machine.createToken(7, NodeRole.PEER, 1));
 
@@ -87,8 +80,7 @@ class OperatorCredentialHandlerTest {
     @Test
     void onlyAdminOrManagerCanAdmitManagers() {
         machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
-        machine.apply(operator(2), machine.createToken(6, NodeRole.MGMT, 9)).orThrow(); // allowed below feature level 4
-        machine.raiseLevel(FeatureLevels.PRIVILEGE_SEPARATION);
+        machine.commit(machine.createToken(6, NodeRole.MGMT, 9));
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
         machine.joinManager(TokenId.of(6), 20).orThrow();
         machine.joinManager(TokenId.of(6), 21).orThrow();
@@ -111,8 +103,6 @@ class OperatorCredentialHandlerTest {
         machine.commit(machine.createToken(6, NodeRole.MGMT, 1));
         machine.joinManager(TokenId.of(6), 20).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
-        machine.assertRejects(Reason.NOT_ALLOWED, manager, create(2, "second", AccessLevel.ADMIN));
-        machine.raiseLevel(FeatureLevels.NODE_LIFECYCLE);
         machine.commit(manager, create(2, "second", AccessLevel.ADMIN));
         machine.assertRejects(Reason.NOT_ALLOWED, manager, revoke(1));
         machine.commit(operator(2), revoke(1));
@@ -176,7 +166,6 @@ class OperatorCredentialHandlerTest {
 
     @Test
     void rejectsClientSecretThatAnotherSealingKeyEncrypts() {
-        machine.raiseLevel(FeatureLevels.LATEST);
         machine.assertRejects(
                 Reason.SEALING_OUTDATED,
                 operator(1),

@@ -37,7 +37,6 @@ class PoolRemovalTest {
 
     @BeforeEach
     void setUp() {
-        machine.raiseLevel(FeatureLevels.LATEST);
         machine.joinManager(machine.token(1, NodeRole.MGMT, 1), 1).orThrow();
         machine.commit(new Command.AddPool(POOL));
     }
@@ -99,11 +98,8 @@ class PoolRemovalTest {
     }
 
     @Test
-    void requiresFeatureLevelAndAnotherPool() {
+    void requiresAnotherPool() {
         TestStateMachine empty = TestStateMachine.bootstrapped(POOL.toString());
-        empty.raiseLevel(FeatureLevels.MIGRATION - 1);
-        empty.assertRejects(Reason.LEVEL_TOO_LOW, ADMIN, REMOVE);
-        empty.raiseLevel(FeatureLevels.MIGRATION);
         empty.assertRejects(Reason.INVALID, ADMIN, REMOVE);
     }
 

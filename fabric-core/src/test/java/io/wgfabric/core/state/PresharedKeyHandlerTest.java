@@ -46,7 +46,6 @@ class PresharedKeyHandlerTest {
 
     @BeforeEach
     void joinOnePeer() {
-        machine.raiseLevel(FeatureLevels.LATEST);
         token = machine.token(1, NodeRole.PEER, 0);
         machine.join(token, 1).orThrow();
     }

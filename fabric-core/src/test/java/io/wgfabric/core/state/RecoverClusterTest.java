@@ -86,7 +86,8 @@ class RecoverClusterTest {
         assertEquals(machine.now, entry.time());
         assertEquals(NodeId.of(1).text(), entry.subject());
         assertEquals(
-                "epoch 2, dropped node2 (" + NodeId.of(2) + "), node3 (" + NodeId.of(3) + "): two disks failed",
+                "epoch 2, removed managers node2 (" + NodeId.of(2) + "), node3 (" + NodeId.of(3)
+                        + "): two disks failed",
                 entry.detail());
         assertTrue(machine.state.audit().isIntact());
     }

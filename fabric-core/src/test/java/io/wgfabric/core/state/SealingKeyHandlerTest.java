@@ -38,7 +38,6 @@ class SealingKeyHandlerTest {
                 machine.state, TreePMap.singleton("token-key", OLD_SECRET).plus("authority-key", OLD_SECRET));
         join(1, MANAGER_KEY);
         join(2, MANAGER_KEY);
-        machine.raiseLevel(2);
     }
 
     private void join(long id, @Nullable Bytes key) {
@@ -129,12 +128,5 @@ class SealingKeyHandlerTest {
 
         machine.assertRejects(Reason.NOT_ALLOWED, operator, rotation(2, 1, 2));
         machine.assertRejects(Reason.NOT_ALLOWED, manager, rotation(2, 1, 2));
-    }
-
-    @Test
-    void rotationRequiresFeatureLevelTwo() {
-        TestStateMachine levelOneMachine = TestStateMachine.bootstrapped("10.0.0.0/24");
-
-        levelOneMachine.assertRejects(Reason.LEVEL_TOO_LOW, ADMIN, rotation(2));
     }
 }

@@ -17,7 +17,6 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -28,11 +27,6 @@ class SigningKeyHandlerTest {
     private static final Bytes KEY_BYTES = Bytes.of(new byte[] {1});
 
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-
-    @BeforeEach
-    void setUp() {
-        machine.raiseLevel(2);
-    }
 
     private static RotateSigningKey rotate(int generation) {
         return new RotateSigningKey(SigningKeyType.TOKEN, generation, 1, KEY_BYTES, KEY_BYTES);

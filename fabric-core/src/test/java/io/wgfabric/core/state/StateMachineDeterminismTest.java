@@ -48,9 +48,6 @@ class StateMachineDeterminismTest {
         Random random = new Random(seed);
         TestStateMachine first = TestStateMachine.bootstrapped("10.0.0.0/26", "fd00::/64");
         TestStateMachine second = TestStateMachine.bootstrapped("10.0.0.0/26", "fd00::/64");
-        for (TestStateMachine replica : List.of(first, second)) {
-            replica.raiseLevel(FeatureLevels.LATEST);
-        }
         for (int i = 0; i < LOG_LENGTH; i++) {
             first.now = first.now.plusSeconds(random.nextInt(600) - 60);
             CommandEnvelope envelope = randomEnvelope(random, first, i);
@@ -100,7 +97,7 @@ class StateMachineDeterminismTest {
             default -> command = randomRotationStep(random, machine.state, node);
         }
         boolean reuseRequestId = i > 10 && random.nextInt(20) == 0;
-        return new CommandEnvelope(
+        return TestStateMachine.envelope(
                 machine.now, actor, new RequestId("s" + (reuseRequestId ? i - 1 - random.nextInt(9) : i)), command);
     }
 

@@ -2,7 +2,6 @@ package io.wgfabric.core.state;
 
 import static io.wgfabric.core.state.TestStateMachine.ADMIN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandOutcome;
@@ -40,8 +39,7 @@ class SubnetRouteCheckerTest {
     private final int sealing = machine.state.keyring().sealing().generation();
 
     @BeforeEach
-    void createClusterAtPreviousLevel() {
-        machine.raiseLevel(FeatureLevels.STRICT_GRANTS - 1);
+    void createCluster() {
         machine.joinManager(machine.token(1, NodeRole.MGMT, 1), 1).orThrow();
         machine.join(machine.token(2, NodeRole.PEER, 1), 2).orThrow();
         setAddresses(1, "172.16.0.1", "fd11::1");
@@ -113,7 +111,6 @@ class SubnetRouteCheckerTest {
     void routeRequiresTheSameRoleOnEveryPath(String route, String role) {
         List<Prefix> routes = List.of(Prefix.parse(route));
         machine.apply(TestStateMachine.peerActor(2), new InternalCommand.OfferRoutes(ROUTER, routes));
-        machine.raiseLevel(FeatureLevels.STRICT_GRANTS);
         boolean routable = !role.equals("nobody");
 
         for (Command command : List.of(
@@ -129,7 +126,6 @@ class SubnetRouteCheckerTest {
 
     @Test
     void operatorApprovesExitNodesAndTheRoutersOwnSubnet() {
-        machine.raiseLevel(FeatureLevels.STRICT_GRANTS);
         setAddresses(2, "172.16.0.2");
         List<Prefix> routes = List.of(Prefix.parse("172.16.0.0/24"), Prefix.parse("0.0.0.0/0"));
         List.of(ROUTER, MANAGER).forEach(node -> machine.commit(new InternalCommand.OfferRoutes(node, routes)));
@@ -141,22 +137,8 @@ class SubnetRouteCheckerTest {
     }
 
     @Test
-    void storedRouteRemainsUntilItIsWithdrawn() {
-        List<Prefix> routes = List.of(Prefix.parse("128.0.0.0/1"));
-        for (int level : List.of(FeatureLevels.STRICT_GRANTS - 1, FeatureLevels.STRICT_GRANTS)) {
-            machine.apply(TestStateMachine.SYSTEM, new InternalCommand.RaiseLevel(level));
-            machine.commit(new InternalCommand.OfferRoutes(ROUTER, routes));
-            machine.commit(OPERATOR, new Command.ApproveRoutes(ROUTER, routes));
-        }
-        machine.commit(OPERATOR, new Command.ApproveRoutes(ROUTER, List.of()));
-        machine.assertRejects(Reason.INVALID, ADMIN, new Command.ApproveRoutes(ROUTER, routes));
-    }
-
-    @Test
     void poolCannotIncludeMetadataAddress() {
         Command command = new Command.AddPool(Prefix.parse("100.100.0.0/16"));
-        assertTrue(accepts(ADMIN, command));
-        machine.raiseLevel(FeatureLevels.STRICT_GRANTS);
         machine.assertRejects(Reason.INVALID, ADMIN, command);
     }
 }

@@ -39,7 +39,6 @@ class SubnetRoutingHandlerTest {
 
     @BeforeEach
     void joinTwoPeersWithoutEndpoints() {
-        machine.raiseLevel(FeatureLevels.LATEST);
         TokenId token = machine.token(1, NodeRole.PEER, 0);
         machine.join(token, 1).orThrow();
         machine.join(token, 2).orThrow();

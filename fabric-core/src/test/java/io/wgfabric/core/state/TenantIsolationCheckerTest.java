@@ -28,8 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TenantIsolationCheckerTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
 
-    private void createTenants(int level, String... names) {
-        machine.raiseLevel(level);
+    private void createTenants(String... names) {
         TokenId token = machine.token(1, NodeRole.PEER, 0);
         for (int i = 1; i <= names.length; i++) {
             machine.commit(new InternalCommand.AddTenant("tenant:" + names[i - 1]));
@@ -90,7 +89,7 @@ class TenantIsolationCheckerTest {
         "10.0.0.128/25, node:node2"
     })
     void ruleBetweenTenantsMustBeConfirmedOnce(String from, String to) {
-        createTenants(FeatureLevels.LATEST, "a", "b");
+        createTenants("a", "b");
         assertRejected("--merge-tenants", addRule(from, to, false));
         machine.commit(addRule(from, to, true));
 
@@ -101,7 +100,7 @@ class TenantIsolationCheckerTest {
 
     @Test
     void tenantKeepsItsRuleWhileItHasMembers() {
-        createTenants(FeatureLevels.LATEST, "a");
+        createTenants("a");
         assertRejected("isolates tenant:a", new Command.SetPolicy(new AccessPolicy(null, List.of(), null)));
         machine.commit(token("tenant:a"));
         machine.commit(new Command.RemoveNode(NodeId.of(1), "left"));
@@ -112,7 +111,7 @@ class TenantIsolationCheckerTest {
 
     @Test
     void tagsNamesRoutesAndHubsCannotConnectTenants() {
-        createTenants(FeatureLevels.LATEST, "a", "b");
+        createTenants("a", "b");
         List.of("tag:shared", "node:shared", "192.168.7.9").forEach(to -> machine.commit(addRule("*", to, false)));
         Prefix subnet = Prefix.parse("192.168.7.0/24");
         machine.commit(new InternalCommand.OfferRoutes(NodeId.of(1), List.of(subnet, Prefix.parse("10.0.0.0/24"))));
@@ -130,20 +129,16 @@ class TenantIsolationCheckerTest {
 
     @Test
     void secondTenantIsRejectedUnderAllowAllRule() {
-        createTenants(FeatureLevels.LATEST, "a");
+        createTenants("a");
         machine.commit(addRule("*", "*", false));
         assertRejected("restrict that rule", new InternalCommand.AddTenant("tenant:b"));
     }
 
     @Test
-    void lowerFeatureLevelKeepsItsBehavior() {
-        createTenants(FeatureLevels.STRICT_GRANTS - 1, "a", "b");
-        assertRejected("feature level 11", new Command.SetPolicy(null, true));
+    void rejectsTestThatChecksNothing() {
+        createTenants("a", "b");
         var emptyTest = new AccessPolicy.AccessTest(PolicySelector.ANY, PolicySelector.ANY, null, null);
         Command policy = new Command.SetPolicy(new AccessPolicy(null, List.of(), List.of(emptyTest)));
-        machine.commit(policy);
-
-        machine.raiseLevel(FeatureLevels.STRICT_GRANTS);
         assertRejected("checks nothing", policy);
         machine.commit(new InternalCommand.AddTenant("tenant:a"));
     }

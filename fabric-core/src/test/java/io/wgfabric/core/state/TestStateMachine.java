@@ -58,6 +58,7 @@ public final class TestStateMachine {
     public static Command bootstrap(String... pools) {
         return new InternalCommand.BootstrapCluster(
                 ClusterId.of(1),
+                1,
                 Arrays.stream(pools).map(Prefix::parse).toList(),
                 Bytes.of(new byte[] {1}),
                 new TreeMap<>(),
@@ -71,8 +72,12 @@ public final class TestStateMachine {
     }
 
     public CommandOutcome apply(Actor actor, RequestId request, Command command) {
-        boolean usesClusterTime = state.cluster() != null && state.cluster().level() >= FeatureLevels.CLUSTER_TIME;
-        return apply(new CommandEnvelope(now, actor, request, command, usesClusterTime ? now : null));
+        return apply(envelope(now, actor, request, command));
+    }
+
+    /** Returns a log entry of a cluster that has been running since {@link #START}. */
+    public static CommandEnvelope envelope(Instant time, Actor actor, RequestId request, Command command) {
+        return new CommandEnvelope(time, time, "m1", actor, request, command);
     }
 
     /** Applies a command after encoding and decoding it, as if it came from the Raft log. */
@@ -91,10 +96,6 @@ public final class TestStateMachine {
 
     public void commit(Actor actor, Command command) {
         apply(actor, command).orThrow();
-    }
-
-    public void raiseLevel(int level) {
-        commit(new InternalCommand.RaiseLevel(level));
     }
 
     void assertRejects(Reason expected, Actor actor, Command command) {

@@ -25,7 +25,6 @@ import io.wgfabric.core.manager.RouteFailoverPlanner;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.presence.StaticPeerList;
 import io.wgfabric.core.ratelimit.RateLimiter;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.ApiProblemType;
 import io.wgfabric.core.wire.ApiRequests;
@@ -136,14 +135,12 @@ final class NodeResource {
     void heartbeat(RestExchange exchange) {
         Endpoint observedEndpoint = null;
         HeartbeatResponse.MonitoringAssignment duty = null;
-        boolean idleRequested = exchange.booleanParam("rest");
-        boolean quiet = exchange.booleanParam("quiet");
+        boolean idleRequested = exchange.booleanParam("idle");
         boolean idleGranted = false;
-        boolean reportExitSubnets = false;
         HeartbeatResponse.StaticPeers staticPeers = null;
         if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
             NodeId node = member.node().id();
-            boolean onDemand = exchange.booleanParam("onDemand") && hasFeatureLevel(FeatureLevels.ON_DEMAND);
+            boolean onDemand = exchange.booleanParam("onDemand");
             Heartbeat heartbeat = exchange.parseBody(Heartbeat.class).withOnDemand(onDemand);
             duty = new RouteFailoverPlanner(context.fabric().view(), context.presence())
                     .monitoringFor(member.node(), !support.isLeaderless());
@@ -163,41 +160,19 @@ final class NodeResource {
             if (member.node().isActive()) {
                 context.checkDrift(node, heartbeat, true);
             }
-            reportExitSubnets = member.node().routing().approved().stream().anyMatch(route -> route.length() == 0)
-                    && hasFeatureLevel(FeatureLevels.EXIT_SUBNETS);
             // Subnet routers and gateways receive monitoring assignments only in heartbeat responses.
             idleGranted = idleRequested
                     && !RouteFailoverPlanner.mayNeedMonitoring(member.node())
-                    && broadcaster.requestProbes(node, keepaliveMode(exchange, heartbeat));
+                    && broadcaster.requestProbes(
+                            node,
+                            heartbeat.hasOnlyIdlePairs()
+                                    ? NetmapStreamKeepalive.Mode.IDLE
+                                    : NetmapStreamKeepalive.Mode.ACTIVE);
             // A TLS handshake for each heartbeat of an idle node would cost more than all the rest.
             exchange.request().connection().keepOpenFor(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL);
         }
         exchange.sendJson(
-                200,
-                new HeartbeatResponse(
-                        observedEndpoint,
-                        duty,
-                        idleRequested ? idleGranted : null,
-                        reportExitSubnets ? true : null,
-                        quiet ? true : null,
-                        staticPeers,
-                        hasFeatureLevel(FeatureLevels.ON_DEMAND) ? true : null,
-                        hasFeatureLevel(FeatureLevels.MIGRATION) ? true : null));
-    }
-
-    private static NetmapStreamKeepalive.Mode keepaliveMode(RestExchange exchange, Heartbeat heartbeat) {
-        if (exchange.booleanParam("idleProbes") && heartbeat.hasOnlyIdlePairs()) {
-            return NetmapStreamKeepalive.Mode.IDLE;
-        }
-        return exchange.booleanParam("quiet") ? NetmapStreamKeepalive.Mode.QUIET : NetmapStreamKeepalive.Mode.DEFAULT;
-    }
-
-    private boolean hasFeatureLevel(int level) {
-        return context.fabric()
-                .view()
-                .cluster()
-                .filter(cluster -> cluster.level() >= level)
-                .isPresent();
+                200, new HeartbeatResponse(observedEndpoint, duty, idleRequested ? idleGranted : null, staticPeers));
     }
 
     void publishKey(RestExchange exchange) {

@@ -99,7 +99,7 @@ final class ProbeDispatcher {
         }
         Message message;
         try {
-            message = JsonRecordCodec.readResponse(Arrays.copyOfRange(datagram, start, datagram.length), Message.class);
+            message = JsonRecordCodec.readTolerant(Arrays.copyOfRange(datagram, start, datagram.length), Message.class);
         } catch (JacksonException | IllegalArgumentException e) {
             return;
         }

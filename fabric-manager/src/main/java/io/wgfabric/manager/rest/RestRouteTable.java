@@ -171,9 +171,7 @@ final class RestRouteTable {
                         .named(ApiTag.AGENT, "sendHeartbeat")
                         .describedAs(
                                 "Records a heartbeat. Returns the node's WireGuard endpoint as this manager sees it.")
-                        .query("rest", boolean.class, "Set to true to request a longer interval between heartbeats.")
-                        .query("quiet", boolean.class, "With rest, also request fewer keepalives on the watch stream.")
-                        .query("idleProbes", boolean.class, "With rest, accept fewer probes while no tunnel is active.")
+                        .query("idle", boolean.class, "Set to true to request a longer interval between heartbeats.")
                         .query("onDemand", boolean.class, "Set to true if the node connects to its peers on demand.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)

@@ -22,6 +22,7 @@ import io.wgfabric.core.wire.ApiResponses.AuditPage;
 import io.wgfabric.core.wire.ApiResponses.HealthResponse;
 import io.wgfabric.core.wire.ApiResponses.SealingKeyRotationResponse;
 import io.wgfabric.core.wire.ApiResponses.SetTimeResponse;
+import io.wgfabric.core.wire.AuditEntryInfo;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.ClusterTimeInfo;
 import io.wgfabric.core.wire.NodeInfo;
@@ -141,7 +142,7 @@ final class StatusResource {
                 role(node, log).text(),
                 services == null ? "" : services.api(),
                 NodeInfoMapper.status(node, context.presence()),
-                services == null ? FeatureLevels.INITIAL : services.maxFeatureLevel(),
+                services == null ? FeatureLevels.OLDEST_SUPPORTED : services.maxFeatureLevel(),
                 context.presence().hasTunnel(node.id()));
     }
 
@@ -273,7 +274,13 @@ final class StatusResource {
         long next = items.isEmpty()
                 ? Math.max(after, 0)
                 : items.get(items.size() - 1).number();
-        return new AuditPage(items, next, first, previousHash, read.view().revision(), read.staleFlag());
+        return new AuditPage(
+                items.stream().map(AuditEntryInfo::of).toList(),
+                next,
+                first,
+                previousHash,
+                read.view().revision(),
+                read.staleFlag());
     }
 
     void liveness(RestExchange exchange) {

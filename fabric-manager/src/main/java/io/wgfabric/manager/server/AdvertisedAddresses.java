@@ -25,7 +25,8 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
     /** Returns a copy with the public key used to encrypt secrets for this manager. */
     AdvertisedAddresses withKey(Bytes key) {
         return new AdvertisedAddresses(
-                endpoints, new ManagerEndpoints(services.api(), services.replication(), services.level(), key));
+                endpoints,
+                new ManagerEndpoints(services.api(), services.replication(), services.maxFeatureLevel(), key));
     }
 
     AdvertisedAddresses withPorts(WireGuardPorts ports) {

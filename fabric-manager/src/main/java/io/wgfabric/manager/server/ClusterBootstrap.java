@@ -11,7 +11,6 @@ import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.replica.FabricStateReplica;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
-import io.wgfabric.core.state.InternalCommand.RaiseLevel;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.OperatorCredentialFile;
 import io.wgfabric.manager.storage.ServerSettings;
@@ -76,9 +75,5 @@ final class ClusterBootstrap {
         BootstrapCommandSubmitter.submit(fabric, ACTOR, "init:bootstrap", bootstrap);
         ManagerLauncher.storeInitial(manager, directory, settings, advertised);
         ManagerLauncher.registerInitial(manager.keyring(), fabric, ACTOR, directory, advertised);
-        int level = advertised.services().maxFeatureLevel();
-        if (level > fabric.view().cluster().orElseThrow().level()) {
-            BootstrapCommandSubmitter.submit(fabric, ACTOR, "init:level", new RaiseLevel(level));
-        }
     }
 }

@@ -43,7 +43,7 @@ public record ManagerDependencies(
                 CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
-    /** Returns a copy that imitates an older manager version in tests. It supports only that version's commands. */
+    /** Returns a copy that imitates a release with another feature level, for tests. */
     ManagerDependencies withFeatureLevel(int level) {
         return new ManagerDependencies(
                 frontend, logFactory, agentLauncher, clock, progress, level, passphrase, certificateLifetime);

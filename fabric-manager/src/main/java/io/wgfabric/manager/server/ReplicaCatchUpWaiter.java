@@ -5,7 +5,6 @@ import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.replica.FabricStateReplica;
-import io.wgfabric.core.state.FeatureLevels;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -52,18 +51,10 @@ final class ReplicaCatchUpWaiter {
                     "this manager was removed from the cluster; delete the data directory and rejoin with a new token");
         }
         long startNanos = System.nanoTime();
-        while (!isClusterTimeReady(fabric) && System.nanoTime() - startNanos < CLUSTER_TIME_TIMEOUT.toNanos()) {
+        while (fabric.clock().clusterTime().isEmpty()
+                && System.nanoTime() - startNanos < CLUSTER_TIME_TIMEOUT.toNanos()) {
             Sleeper.sleepMillis(POLL_MILLIS);
         }
-    }
-
-    /**
-     * Returns whether the managers have agreed on the current time. Also true if the cluster's feature level predates
-     * that feature.
-     */
-    private static boolean isClusterTimeReady(FabricStateReplica fabric) {
-        return fabric.view().cluster().orElseThrow().level() < FeatureLevels.CLUSTER_TIME
-                || fabric.clock().clusterTime().isPresent();
     }
 
     static void awaitVoter(FabricStateReplica fabric, NodeId self, Consumer<String> progress) throws IOException {

@@ -193,6 +193,7 @@ public final class DataDirectory implements AutoCloseable {
 
     public static DataDirectory open(Path root) throws IOException {
         requireManager(root);
+        new IdentityStore(nodeDirectory(root)).requireCurrentFormat();
         return new DataDirectory(root, false, lock(root));
     }
 

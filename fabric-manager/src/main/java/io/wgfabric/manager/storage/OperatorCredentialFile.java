@@ -1,6 +1,5 @@
 package io.wgfabric.manager.storage;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
@@ -40,7 +39,6 @@ public record OperatorCredentialFile(
      * @param refreshToken null if the provider issues none
      * @param renewAt when to refresh the credential, according to the local clock
      */
-    @JsonIgnoreProperties({"issuer", "client", "recheckSeconds"}) // written by earlier versions
     public record OidcSession(@Nullable String refreshToken, Instant renewAt) {
         @Override
         public String toString() {

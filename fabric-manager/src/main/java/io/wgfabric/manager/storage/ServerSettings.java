@@ -38,7 +38,7 @@ public record ServerSettings(
     public static final String DEFAULT_INTERFACE = "wgf0";
 
     public ServerSettings {
-        // Omit the defaults, so that older versions can read the file.
+        // Omit the defaults, so that the file lists only what the operator has chosen.
         tls = TlsSettings.DEFAULT.equals(tls) ? null : tls;
         replicationHost = advertise.equals(replicationHost) ? null : replicationHost;
         IntStream.of(advertisedPort, port, replicationPort, wireguardPort, sparePort)

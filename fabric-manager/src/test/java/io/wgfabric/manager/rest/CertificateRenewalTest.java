@@ -183,7 +183,7 @@ class CertificateRenewalTest extends ManagerTestBase {
         TestResponse response = client(keyPair, notYetValid).send("GET", "/v1/netmap");
         assertStatus(401, response);
         assertTrue(response.body().contains("is not valid until "), response.body());
-        assertEquals("certificate-expired", response.slug(), "older agents renew when they see this problem type");
+        assertEquals("certificate-expired", response.slug(), "agents renew when they see this problem type");
         TestResponse renewal = renew(client(keyPair, notYetValid), node, keyPair);
         assertStatus(200, renewal);
         X509Certificate renewedCertificate = certificateIn(renewal);

@@ -102,7 +102,7 @@ class JoinTokenSecurityTest extends ManagerTestBase {
         String[] parts = valid.split("\\.", -1);
         String claims = new String(Base64.getUrlDecoder().decode(parts[1]), StandardCharsets.UTF_8);
         String otherClaims = claims.replaceFirst("\"jti\":\"[^\"]*\"", "\"jti\":\"" + TokenId.of(77) + "\"");
-        byte[] publicKey = manager.view().publicKey("token-key").orElseThrow().toArray();
+        byte[] publicKey = manager.view().publicKey("token-key-1").orElseThrow().toArray();
         Map<String, String> forged = new LinkedHashMap<>();
         forged.put(
                 "wrong signing key",
@@ -154,7 +154,7 @@ class JoinTokenSecurityTest extends ManagerTestBase {
         SecretCipher cipher =
                 new SecretCipher(Objects.requireNonNull(sealingKey).toArray());
         byte[] decrypted = cipher.unseal(
-                "token-key", manager.view().sealedSecret("token-key").orElseThrow());
+                "token-key-1", manager.view().sealedSecret("token-key-1").orElseThrow());
         return KeyPairs.decodePrivate("Ed25519", decrypted);
     }
 

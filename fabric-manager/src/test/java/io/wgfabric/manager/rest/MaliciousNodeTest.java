@@ -10,6 +10,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
@@ -101,7 +102,8 @@ class MaliciousNodeTest extends ManagerTestBase {
     // headscale 41d70fe8: the same WireGuard key under another identity.
     @Test
     void rejectsWireGuardKeyOfOtherNode() throws Exception {
-        NodePublicKeys victimKeys = manager.join("first").joinResponse().node().keys();
+        NodeId victim = manager.join("first").id();
+        NodePublicKeys victimKeys = manager.view().node(victim).orElseThrow().keys();
         String token = manager.issueToken(NodeRole.PEER, 0).text();
         PublicKey unusedKey = TestManager.newKey();
         for (NodePublicKeys taken : List.of(
@@ -149,7 +151,9 @@ class MaliciousNodeTest extends ManagerTestBase {
         // A node has no way to request more addresses, and an address cannot be assigned to a second node.
         ObjectNode withAllowedIps = request(manager.issueToken(NodeRole.PEER, 1).text());
         withAllowedIps.putArray("allowedIps").add("0.0.0.0/0");
-        assertProblem("invalid", join(withAllowedIps));
+        assertEquals(1, join(withAllowedIps).json().at("/node/addresses").size());
+        assertTrue(fetchNetmap(node).members().stream()
+                .allMatch(member -> member.subnetRoutes().isEmpty()));
         Address taken = node.joinResponse().node().addresses().get(0);
         Map<String, Object> body = Map.of("role", "peer", "uses", 1, "address", taken.toString());
         assertProblem("address-taken", manager.operatorClient().send("POST", "/v1/tokens", body));

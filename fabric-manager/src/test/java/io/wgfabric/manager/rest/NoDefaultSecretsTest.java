@@ -59,7 +59,7 @@ class NoDefaultSecretsTest {
             secrets.put(
                     "authority", view.cluster().orElseThrow().caCertificate().hex());
             view.sealedSecrets().forEach((name, ciphertext) -> secrets.put("sealed " + name, ciphertext.hex()));
-            for (String name : List.of("token-key", "config-key")) {
+            for (String name : List.of("token-key-1", "config-key-1")) {
                 secrets.put(name, view.publicKey(name).orElseThrow().hex());
             }
             for (InterfaceSlot slot : InterfaceSlot.values()) {
@@ -69,8 +69,9 @@ class NoDefaultSecretsTest {
         try (Stream<Path> tree = Files.walk(data)) {
             for (Path file : tree.filter(Files::isRegularFile).sorted().toList()) {
                 boolean ownerOnly = Files.getPosixFilePermissions(file).size() == 2;
-                // These files hold no secrets, only the epoch and the periodically written manager addresses.
-                boolean nonSecret = file.endsWith("epoch.json") || file.endsWith("managers.json");
+                // These files hold no secrets, only the format, the epoch and the managers' addresses.
+                boolean nonSecret =
+                        Stream.of("format.json", "epoch.json", "managers.json").anyMatch(file::endsWith);
                 if (ownerOnly && !nonSecret && !file.startsWith(data.resolve("raft")) && Files.size(file) > 0) {
                     String name = data.relativize(file).toString();
                     secrets.put(name, Bytes.sha256(Files.readAllBytes(file)).hex());

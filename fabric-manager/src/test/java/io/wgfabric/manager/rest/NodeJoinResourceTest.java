@@ -255,14 +255,13 @@ class NodeJoinResourceTest extends ManagerTestBase {
     }
 
     @Test
-    void reportsUnknownFieldByName() throws Exception {
+    void ignoresFieldOfNewerAgent() throws Exception {
         String token = manager.issueToken(NodeRole.PEER, 1).text();
         String json = Json.mapper().writeValueAsString(peerJoinRequest(token, "new"));
 
         TestResponse response = postJoin("{\"surprise\":1," + json.substring(1));
 
-        assertStatus(400, response);
-        assertEquals("unknown field 'surprise'", response.json().path("detail").asString());
+        assertStatus(200, response);
     }
 
     @Test

@@ -66,7 +66,8 @@ class NodeLifecycleTest extends ManagerTestBase {
         assertEquals("pending", row.path("status").asString());
         assertEquals("pending approval", row.path("cause").asString());
         assertEquals(
-                "token " + node.joinResponse().node().token(), row.path("by").asString());
+                "token " + manager.view().node(node.id()).orElseThrow().token(),
+                row.path("by").asString());
         assertStatus(200, client.send("POST", "/v1/heartbeat", HEARTBEAT));
         for (String path : List.of("/v1/netmap", "/v1/status")) {
             assertEquals("node-pending", client.send("GET", path).slug(), path);

@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -27,6 +28,9 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** Tests the OpenAPI document and the guarantees that it makes for all routes. */
 class OpenApiContractTest extends ManagerTestBase {
+    private static final Pattern AGENT_ROUTES = Pattern.compile(
+            "\\w+ /v1/(join|heartbeat|probe-results|nodes/\\{id}/(keys|reach|ipv6|certificate|preshared-keys))");
+
     private OpenApiValidator openApi;
 
     @BeforeEach
@@ -57,7 +61,7 @@ class OpenApiContractTest extends ManagerTestBase {
     }
 
     @Test
-    void everyJsonRequestBodyRejectsUnknownFields() throws Exception {
+    void onlyRequestsOfAgentsMayHaveUnknownFields() throws Exception {
         for (String route : openApi.routes()) {
             String body = SampleRequests.body(route, manager);
             if (body == null || route.equals("POST /v1/relay/frames")) {
@@ -68,8 +72,9 @@ class OpenApiContractTest extends ManagerTestBase {
             String path = SampleRequests.path(route, caller.node().text(), manager);
             TestResponse response = caller.client().send(method(route), path, withUnknownField);
 
-            assertEquals(400, response.status(), route + ": " + response.body());
-            assertTrue(response.json().path("detail").asString().contains("'colour'"), route + ": " + response.body());
+            boolean rejected = response.status() == 400
+                    && response.json().path("detail").asString().contains("'colour'");
+            assertEquals(!AGENT_ROUTES.matcher(route).matches(), rejected, route + ": " + response.body());
         }
     }
 

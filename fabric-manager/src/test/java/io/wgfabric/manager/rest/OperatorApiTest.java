@@ -79,7 +79,8 @@ class OperatorApiTest extends ManagerTestBase {
     @Test
     void cascadingRevocationQuarantinesJoinedNodes() throws Exception {
         TestManager.JoinedNode peer = manager.join("peer");
-        String token = String.valueOf(peer.joinResponse().node().token());
+        String token =
+                String.valueOf(manager.view().node(peer.id()).orElseThrow().token());
 
         TestResponse response = manager.operatorClient().send("DELETE", "/v1/tokens/" + token + "?cascade=true");
 

@@ -108,9 +108,7 @@ class TerminalSignInTest extends SingleSignOnTestBase {
                 "");
         ObjectNode contents =
                 Json.mapper().valueToTree(client.signIn(base, device -> assertEquals("ABCD", device.userCode())));
-        contents.withObjectProperty("signIn")
-                .put("renewAt", Instant.EPOCH.toString())
-                .put("issuer", "from an earlier version");
+        contents.withObjectProperty("signIn").put("renewAt", Instant.EPOCH.toString());
         return Files.writeString(directory.resolve("user.json"), contents.toString());
     }
 

@@ -87,10 +87,6 @@ class CaRotationTest extends ClusterTestBase {
         managers.set(index, cluster.run("m" + (index + 1)));
     }
 
-    private static void awaitFeatureLevel(List<ManagerServer> managers) {
-        await().atMost(TIMEOUT).until(() -> managers.stream().allMatch(server -> featureLevel(server) >= 2));
-    }
-
     private static void awaitSameRevision(List<ManagerServer> managers) {
         await().atMost(TIMEOUT)
                 .until(() -> managers.stream()
@@ -144,7 +140,6 @@ class CaRotationTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         List<ManagerServer> managers =
                 new ArrayList<>(List.of(first, cluster.joinManager("m2", first), cluster.joinManager("m3", first)));
-        awaitFeatureLevel(managers);
         String oldToken = TestCluster.issueToken(first, NodeRole.PEER, 0);
         TestPeer onlinePeer = TestPeer.join(root.resolve("there"), oldToken);
         TestPeer offlinePeer = TestPeer.join(root.resolve("away"), oldToken);
@@ -235,7 +230,6 @@ class CaRotationTest extends ClusterTestBase {
     @Test
     void restoresBackupsTakenDuringAndAfterRotation() throws Exception {
         ManagerServer first = cluster.init("m1");
-        awaitFeatureLevel(List.of(first));
         Path file = Files.copy(DataDirectory.operatorFile(root.resolve("m1")), root.resolve("operator.json"));
         TestPeer offlinePeer = cluster.joinPeer("away", first);
         TestPeer onlinePeer = cluster.joinPeer("there", first);
@@ -265,7 +259,6 @@ class CaRotationTest extends ClusterTestBase {
     void rotationContinuesAfterQuorumRecovery() throws Exception {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
-        awaitFeatureLevel(List.of(first, second));
         TestPeer peer = cluster.joinPeer("p1", first);
         rotate();
         awaitRotated(List.of(first, second), 1);
@@ -295,7 +288,6 @@ class CaRotationTest extends ClusterTestBase {
     void rotationSurvivesFullRestartAtEachStep() throws Exception {
         ManagerServer first = cluster.init("m1");
         List<ManagerServer> managers = List.of(first, cluster.joinManager("m2", first));
-        awaitFeatureLevel(managers);
         TestPeer peer = cluster.joinPeer("p1", first);
 
         rotate();

@@ -41,7 +41,6 @@ class ConstantTimeComparisonTest {
             Map.entry("ClusterTrustManager.java", "certificates are public"),
             Map.entry("HistoryFingerprint.java", "datagram magic number"),
             Map.entry("IdentityStore.java", "certificates are public"),
-            Map.entry("PresenceGossip.java", "datagram magic number"),
             Map.entry("ProbeDispatcher.java", "datagram magic number"),
             Map.entry("PublicKey.java", "public keys"),
             Map.entry("StunMessage.java", "a CRC-32 checksum"),

@@ -176,7 +176,6 @@ class CredentialLifecycleTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
         OperatorCredential credential = OperatorCredential.generate();
-        await().atMost(TIMEOUT).until(() -> featureLevel(first) >= 2);
         Operator viewer = new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash());
         TestCluster.submit(first, new Command.CreateOperator(viewer));
         Path file = root.resolve("second.json");

@@ -12,7 +12,6 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -36,11 +35,11 @@ class MaliciousProposalTest extends ClusterTestBase {
     private static byte[] revokeTokenEntry(String requestId, String claimedManager) {
         return StateCodec.encode(new CommandEnvelope(
                 Instant.EPOCH,
+                Instant.EPOCH,
+                claimedManager,
                 Actor.system("test"),
                 new RequestId(requestId),
-                new Command.RevokeToken(TokenId.of(1), false),
-                Instant.EPOCH,
-                claimedManager));
+                new Command.RevokeToken(TokenId.of(1), false)));
     }
 
     private static void append(ManagerServer server, byte[] entry, Duration timeout) {
@@ -51,7 +50,6 @@ class MaliciousProposalTest extends ClusterTestBase {
     void auditsRealProposerAndRejectsMalformedEntry() throws Exception {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
-        await().atMost(TIMEOUT).until(() -> featureLevel(first) == FeatureLevels.LATEST);
         await().atMost(TIMEOUT)
                 .until(() -> first.fabric().log().status().voters().size() == 2
                         && second.fabric().log().status().leader() != null);

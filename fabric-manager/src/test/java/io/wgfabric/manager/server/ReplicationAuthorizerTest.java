@@ -54,6 +54,7 @@ class ReplicationAuthorizerTest {
     void bootstrapCluster() {
         submit(new InternalCommand.BootstrapCluster(
                 CLUSTER,
+                1,
                 List.of(Prefix.parse("10.0.0.0/16")),
                 Bytes.of(new byte[] {1}),
                 new TreeMap<>(),

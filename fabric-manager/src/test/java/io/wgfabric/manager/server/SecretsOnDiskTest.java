@@ -63,7 +63,8 @@ class SecretsOnDiskTest extends ClusterTestBase {
         view(server)
                 .sealedSecrets()
                 .forEach((name, ciphertext) -> scanner.registerClusterSecret(name, sealer.unseal(name, ciphertext)));
-        assertTrue(scanner.names().containsAll(List.of("authority-key", "token-key", "config-key", "preshared-key-1")));
+        assertTrue(scanner.names()
+                .containsAll(List.of("authority-key-1", "token-key-1", "config-key-1", "preshared-key-1")));
         OperatorCredentialFile operator =
                 OperatorCredentialFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")));
         scanner.registerCredential("operator", operator.credential());

@@ -115,6 +115,10 @@ final class OpenApiValidator {
 
     private void validateValue(String location, JsonNode schemaOrRef, JsonNode value, List<String> violations) {
         JsonNode schema = resolve(schemaOrRef);
+        if (schema.isObject() && schema.isEmpty()) {
+            // The empty schema accepts any value.
+            return;
+        }
         boolean typeMatches = switch (schema.path("type").asString("")) {
             case "string" ->
                 value.isString()

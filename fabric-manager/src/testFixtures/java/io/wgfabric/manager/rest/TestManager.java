@@ -103,7 +103,6 @@ final class TestManager implements AutoCloseable {
         ManagerEndpoints services = new ManagerEndpoints("127.0.0.1:1", "127.0.0.1:2", FeatureLevels.LATEST, null);
         NodeName name = new NodeName("m1");
         submit(fabric, new InternalCommand.JoinNode(null, self, NodeRole.MGMT, name, newKeys(), endpoints(), services));
-        submit(fabric, new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);

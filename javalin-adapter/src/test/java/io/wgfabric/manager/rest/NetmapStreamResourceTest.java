@@ -399,9 +399,9 @@ class NetmapStreamResourceTest {
         TestManager.JoinedNode peer = manager.join("resting");
         TestRestClient client = manager.clientFor(peer);
         Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "0", "kernel", 0);
-        Callable<Boolean> requestIdle = () -> client.send("POST", "/v1/heartbeat?rest=true", heartbeat)
+        Callable<Boolean> requestIdle = () -> client.send("POST", "/v1/heartbeat?idle=true", heartbeat)
                 .json()
-                .path("rest")
+                .path("idle")
                 .asBoolean();
         assertFalse(requestIdle.call(), "a node without a watch stream must not go idle");
         try (NetmapStreamReader watch = new NetmapStreamReader(client)) {
@@ -416,9 +416,6 @@ class NetmapStreamResourceTest {
 
             manager.submit(new InternalCommand.OfferRoutes(peer.id(), List.of(Prefix.parse("192.168.7.0/24"))));
             assertFalse(requestIdle.call(), "a subnet router must not go idle");
-            assertFalse(
-                    client.send("POST", "/v1/heartbeat", heartbeat).json().has("rest"),
-                    "field 'rest' must be omitted for older agents");
         }
     }
 

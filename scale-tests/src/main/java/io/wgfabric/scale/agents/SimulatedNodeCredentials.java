@@ -8,7 +8,6 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.crypto.Certificates;
@@ -42,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @param verifiedNetmap null unless the node verifies signatures; thousands of copies would exhaust the heap
  */
 public record SimulatedNodeCredentials(
-        Node node,
+        JoinResponse.NewNode node,
         SSLContext tls,
         NetmapVerifier verifier,
         NetmapVersion netmapVersion,

@@ -5,6 +5,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.state.model.AuditLogHashChain;
+import io.wgfabric.core.wire.AuditEntryInfo;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.ExpectedAuditEntry;
 import io.wgfabric.simulation.cluster.FabricNode;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -77,8 +79,10 @@ final class AuditLogChecker {
             if (page.isEmpty()) {
                 return false;
             }
-            List<AuditEntry> items =
-                    List.of(Json.mapper().treeToValue(page.get().path("items"), AuditEntry[].class));
+            List<AuditEntry> items = Stream.of(
+                            Json.mapper().treeToValue(page.get().path("items"), AuditEntryInfo[].class))
+                    .map(AuditEntryInfo::toEntry)
+                    .toList();
             items.forEach(entry -> add(host, entry));
             if (items.size() < PAGE_SIZE) {
                 return !page.get().path("stale").asBoolean(false);

@@ -1,9 +1,10 @@
 package io.wgfabric.core.state.model;
 
 import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.TemplatedMessage;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
@@ -229,44 +230,39 @@ public record AddressAllocator(
     }
 
     /** Returns an error message if the address can never be allocated, otherwise null. */
-    public @Nullable TemplatedMessage checkAllocatable(Address address) {
+    public @Nullable Message checkAllocatable(Address address) {
         if (isAllocatable(address)) {
             return null;
         }
         return pools.stream().anyMatch(pool -> pool.prefix().contains(address))
-                ? TemplatedMessage.of(
-                        "address %s is the network or broadcast address of its pool; choose another", address)
-                : TemplatedMessage.of("address %s is not in any address pool; see 'fabric ipam list'", address);
+                ? MessageCode.ADDRESS_NOT_ASSIGNABLE.with(address)
+                : MessageCode.ADDRESS_OUTSIDE_POOLS.with(address);
     }
 
     /** Returns why a specific IP address cannot be leased now, or null if it can. The node name may be unknown. */
-    public @Nullable TemplatedMessage checkAvailable(
+    public @Nullable Message checkAvailable(
             Address address, @Nullable NodeName name, @Nullable TokenId token, Instant now) {
-        TemplatedMessage error = checkAllocatable(address);
+        Message error = checkAllocatable(address);
         if (error != null) {
             return error;
         }
         NodeId holder = leases.get(address);
         if (holder != null) {
-            return TemplatedMessage.of("address %s belongs to node %s; choose another", address, holder);
+            return MessageCode.ADDRESS_IN_USE.with(address, holder);
         }
         NodeName owner = reserved.get(address);
         if (owner != null) {
             return name == null || name.equals(owner)
                     ? null
-                    : TemplatedMessage.of("address %s is reserved for node %s; choose another", address, owner);
+                    : MessageCode.ADDRESS_UNAVAILABLE_RESERVED.with(address, owner);
         }
         AddressHold hold = activeHold(address, now);
         if (hold == null || (token != null && token.equals(hold.token()))) {
             return null;
         }
         return hold.token() != null
-                ? TemplatedMessage.of(
-                        "address %s is reserved for token %s until %s; choose another",
-                        address, hold.token(), hold.until())
-                : TemplatedMessage.of(
-                        "address %s was recently released and cannot be reused until %s; choose another",
-                        address, hold.until());
+                ? MessageCode.ADDRESS_UNAVAILABLE_HELD.with(address, hold.token(), hold.until())
+                : MessageCode.ADDRESS_IN_COOL_DOWN.with(address, hold.until());
     }
 
     public @Nullable Address reservedFor(NodeName name, boolean v4) {

@@ -2,6 +2,7 @@ package io.wgfabric.core.state.model;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.security.Actor;
 import java.nio.ByteBuffer;
@@ -38,7 +39,7 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
                 next.action(),
                 next.subject(),
                 next.outcome(),
-                next.detail(),
+                next.message(),
                 next.manager(),
                 hash);
         TreePMap<Long, AuditEntry> newEntries = entries.plus(number, entry);
@@ -103,10 +104,8 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
                 entry.action(),
                 entry.subject(),
                 entry.outcome(),
-                entry.detail()));
-        if (entry.manager() != null) {
-            fields.add(entry.manager());
-        }
+                entry.manager()));
+        addMessage(fields, entry.message());
         Actor.User user = entry.actor().user();
         if (user != null) {
             fields.addAll(List.of(
@@ -120,5 +119,20 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
             parts.add(bytes);
         }
         return Bytes.sha256(parts.toArray(byte[][]::new));
+    }
+
+    /**
+     * Adds a message's code and arguments, but not its text. The counts and type markers make the nesting unambiguous.
+     */
+    private static void addMessage(List<String> fields, Message message) {
+        fields.addAll(List.of(
+                "message", message.code(), Integer.toString(message.arguments().size())));
+        for (Object argument : message.arguments()) {
+            if (argument instanceof Message nested) {
+                addMessage(fields, nested);
+            } else {
+                fields.addAll(List.of("string", argument.toString()));
+            }
+        }
     }
 }

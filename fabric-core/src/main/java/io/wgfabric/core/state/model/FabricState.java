@@ -26,7 +26,7 @@ import org.pcollections.TreePMap;
  * The complete replicated state at one revision. Immutable and structurally shared, so it can be published by assigning
  * a single reference.
  *
- * @param routineAudit the audit log of nodes' updates of themselves and of automatic commands, from feature level 4
+ * @param routineAudit the audit log of nodes' updates of themselves and of automatic commands
  */
 public record FabricState(
         Revision revision,
@@ -77,11 +77,11 @@ public record FabricState(
     }
 
     /**
-     * Returns the cluster uptime. This monotonic clock advances while at least one manager is running. It starts from
-     * the state's time when the cluster reached feature level 3, so only differences are meaningful.
+     * Returns the cluster uptime. This monotonic clock advances while at least one manager is running. It starts at
+     * {@link Instant#EPOCH} when the cluster is created.
      */
     public Instant uptime() {
-        return requests.uptime() == null ? time : requests.uptime();
+        return requests.uptime();
     }
 
     /** Returns all managers, hubs and subnet routers, ordered by ID. */

@@ -1,6 +1,7 @@
 package io.wgfabric.core.state.model;
 
-import io.wgfabric.api.common.TemplatedMessage;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
@@ -26,21 +27,21 @@ public record GatewaySet(GatewaySettings settings, List<Node> gateways, List<Nod
     }
 
     /** Returns what the devices would lose with the given gateways. A new key disconnects them on purpose. */
-    public Optional<TemplatedMessage> findRegression(GatewaySet next) {
+    public Optional<Message> findRegression(GatewaySet next) {
         if (devices.isEmpty() || !settings.key().equals(next.settings.key())) {
             return Optional.empty();
         }
         if (settings.port() != next.settings.port()) {
-            return message("the existing devices connect to port %s", settings.port());
+            return message(MessageCode.DEVICES_USE_PORT, settings.port());
         }
         if (!next.settings.addresses().containsAll(settings.addresses())) {
-            return message("the existing devices use the gateway addresses %s", settings.addresses());
+            return message(MessageCode.DEVICES_USE_ADDRESSES, settings.addresses());
         }
         if (gateways.isEmpty()) {
             return Optional.empty();
         }
         if (next.gateways.isEmpty()) {
-            return message("the existing devices would have no gateway; add another one first");
+            return message(MessageCode.DEVICES_LOSE_GATEWAY);
         }
         return Stream.concat(
                         next.gatewaysNotIn(this).map(this::checkAddition),
@@ -62,7 +63,7 @@ public record GatewaySet(GatewaySettings settings, List<Node> gateways, List<Nod
     }
 
     /** A device can move to any gateway. It reaches subnets through the overlay, but the internet only directly. */
-    private Optional<TemplatedMessage> checkAddition(Node added) {
+    private Optional<Message> checkAddition(Node added) {
         List<Prefix> missing = gateways.stream()
                 .flatMap(gateway -> gateway.routing().approved().stream())
                 .filter(route ->
@@ -70,41 +71,36 @@ public record GatewaySet(GatewaySettings settings, List<Node> gateways, List<Nod
                 .distinct()
                 .toList();
         if (!missing.isEmpty()) {
-            return message(
-                    "devices would lose internet access through %s, which is not an exit node;"
-                            + " advertise and approve %s on it first",
-                    added.name(), missing);
+            return message(MessageCode.DEVICES_LOSE_INTERNET, added.name(), missing);
         }
         if (!hasIpv6(added)
                 && gateways.stream().anyMatch(GatewaySet::hasIpv6)
                 && devices.stream().anyMatch(GatewaySet::hasIpv6)) {
-            return message("devices would lose IPv6 through %s; enable IPv6 on its host first", added.name());
+            return message(MessageCode.DEVICES_LOSE_IPV6, added.name());
         }
         return Optional.empty();
     }
 
     /** The cluster cannot tell where a DNS name or a floating IP address leads, or which host older files name. */
-    private Optional<TemplatedMessage> checkRemoval(Node removed, GatewaySet next) {
+    private Optional<Message> checkRemoval(Node removed, GatewaySet next) {
         boolean keepsEndpoint = next.gateways.stream()
                 .flatMap(gateway -> gateway.endpoints().addresses().stream())
                 .map(Address::toString)
                 .anyMatch(settings.host()::equals);
         if (!keepsEndpoint) {
-            return message(
-                    "the existing devices connect to %s, and lose access if that still leads to %s",
-                    settings.host(), removed.name());
+            return message(MessageCode.DEVICES_USE_ENDPOINT, settings.host(), removed.name());
         }
         return devices.stream()
                 .filter(device -> removed.id().equals(device.routing().gateway()))
                 .findFirst()
-                .flatMap(device -> message("device %s connects through %s", device.name(), removed.name()));
+                .flatMap(device -> message(MessageCode.DEVICE_USES_GATEWAY, device.name(), removed.name()));
     }
 
     private static boolean hasIpv6(Node node) {
         return !node.usableAddresses().stream().allMatch(Address::isV4);
     }
 
-    private static Optional<TemplatedMessage> message(String template, Object... arguments) {
-        return Optional.of(TemplatedMessage.of(template, arguments));
+    private static Optional<Message> message(MessageCode code, Object... arguments) {
+        return Optional.of(code.with(arguments));
     }
 }

@@ -19,13 +19,10 @@ import org.pcollections.TreePMap;
  * instead. A later retry may be treated as a new command, guarded only by its own preconditions.
  *
  * @param order the request keys by the revision of their outcome
- * @param uptime the {@linkplain FabricState#uptime cluster uptime} at the latest command; null below feature level 3,
- *     where age is measured in the state's time
+ * @param uptime the {@linkplain FabricState#uptime cluster uptime} at the latest command
  */
 public record IdempotencyTable(
-        TreePMap<RequestKey, StoredOutcome> outcomes,
-        TreePMap<Long, RequestKey> order,
-        @Nullable Instant uptime) {
+        TreePMap<RequestKey, StoredOutcome> outcomes, TreePMap<Long, RequestKey> order, Instant uptime) {
 
     /** A request ID qualified by the caller's identity. One caller thus cannot use up another's IDs. */
     public record RequestKey(Actor.Kind kind, String actor, RequestId request) implements Comparable<RequestKey> {
@@ -48,7 +45,7 @@ public record IdempotencyTable(
     public record StoredOutcome(Bytes fingerprint, CommandOutcome outcome, Instant time) {}
 
     public static IdempotencyTable empty() {
-        return new IdempotencyTable(TreePMap.empty(), TreePMap.empty(), null);
+        return new IdempotencyTable(TreePMap.empty(), TreePMap.empty(), Instant.EPOCH);
     }
 
     public @Nullable StoredOutcome find(RequestKey key) {
@@ -67,7 +64,7 @@ public record IdempotencyTable(
         IdempotencyTable table = new IdempotencyTable(
                 outcomes.plus(key, new StoredOutcome(fingerprint, outcome, time)),
                 order.plus(outcome.revision().number(), key),
-                uptime);
+                time);
         // Evict up to two outcomes per insert, so that a large table shrinks again at a bounded cost per command.
         for (int i = 0; i < 2; i++) {
             Map.Entry<Long, RequestKey> oldest = table.order.firstEntry();
@@ -77,13 +74,9 @@ public record IdempotencyTable(
                 break;
             }
             table = new IdempotencyTable(
-                    table.outcomes.minus(oldest.getValue()), table.order.minus(oldest.getKey()), uptime);
+                    table.outcomes.minus(oldest.getValue()), table.order.minus(oldest.getKey()), time);
         }
         return table;
-    }
-
-    public IdempotencyTable withUptime(Instant newUptime) {
-        return new IdempotencyTable(outcomes, order, newUptime);
     }
 
     private boolean isEvictable(Map.@Nullable Entry<Long, RequestKey> oldest, Instant time) {

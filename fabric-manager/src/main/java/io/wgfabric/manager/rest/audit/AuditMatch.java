@@ -2,6 +2,7 @@ package io.wgfabric.manager.rest.audit;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.wire.AuditEntryInfo;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -10,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * An audit log entry that a search found.
  *
- * @param entry the entry as it is stored
+ * @param entry the entry as the audit log lists it
  * @param nodeLog whether the entry is in the separate log of changes made by nodes
  * @param rejected whether the entry records a rejected command or rejected requests
  * @param actorName the actor's latest name; absent if it has none, or if the cluster no longer knows it
  * @param subjectName the subject's latest name; absent if it has none, or if the cluster no longer knows it
  */
 public record AuditMatch(
-        AuditEntry entry,
+        AuditEntryInfo entry,
         boolean nodeLog,
         boolean rejected,
         @Nullable String actorName,
@@ -26,7 +27,7 @@ public record AuditMatch(
         Actor actor = entry.actor();
         boolean rejected = !entry.outcome().equals("accepted") || entry.action().equals("record-refusal");
         String actorName = actor.user() == null ? namesById.get(actor.id()) : actor.label();
-        return new AuditMatch(entry, nodeLog, rejected, actorName, namesById.get(entry.subject()));
+        return new AuditMatch(AuditEntryInfo.of(entry), nodeLog, rejected, actorName, namesById.get(entry.subject()));
     }
 
     long revision() {

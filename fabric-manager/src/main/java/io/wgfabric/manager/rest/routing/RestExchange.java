@@ -7,6 +7,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.Page;
+import io.wgfabric.core.wire.SentByAgent;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.routing.AsyncRestResponder.ReadResult;
@@ -24,6 +25,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectReader;
 
 /** A REST request together with its response. Used by one thread at a time. */
 public final class RestExchange {
@@ -105,10 +108,11 @@ public final class RestExchange {
         }
         try {
             RequiredFields.check(type, Json.mapper().readTree(json));
-            T value = Json.mapper()
-                    .readerFor(type)
-                    .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                    .readValue(json);
+            ObjectReader reader = Json.mapper().readerFor(type).with(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
+            if (type.isAnnotationPresent(SentByAgent.class)) {
+                reader = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+            }
+            T value = reader.readValue(json);
             if (value == null) {
                 throw invalid("request body must not be null");
             }

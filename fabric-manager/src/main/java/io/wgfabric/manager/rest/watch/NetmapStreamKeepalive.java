@@ -17,20 +17,17 @@ public final class NetmapStreamKeepalive {
     static final Duration LEASE =
             NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.plus(NodePresenceTracker.HEARTBEAT_INTERVAL);
 
-    /** The keepalive and probe intervals that an agent supports. */
+    /** How often a node is probed. The stream is silent between probes. */
     public enum Mode {
-        DEFAULT(NetmapStream.PING_INTERVAL, NodePresenceTracker.PROBE_INTERVAL),
-        /** The stream is silent between probes. */
-        QUIET(NodePresenceTracker.PROBE_INTERVAL, NodePresenceTracker.PROBE_INTERVAL),
-        /** Like {@link #QUIET}, with a longer probe interval. Only for a node without an active tunnel. */
-        IDLE(NodePresenceTracker.IDLE_PROBE_INTERVAL, NodePresenceTracker.IDLE_PROBE_INTERVAL);
+        /** For a node with an active tunnel. */
+        ACTIVE(NodePresenceTracker.PROBE_INTERVAL),
+        /** For a node without an active tunnel, whose failure affects no traffic. */
+        IDLE(NodePresenceTracker.IDLE_PROBE_INTERVAL);
 
-        private final Duration maxSilence;
-        private final long probeIntervalNanos;
+        private final Duration probeInterval;
 
-        Mode(Duration maxSilence, Duration probeInterval) {
-            this.maxSilence = maxSilence;
-            probeIntervalNanos = probeInterval.toNanos();
+        Mode(Duration probeInterval) {
+            this.probeInterval = probeInterval;
         }
     }
 
@@ -39,7 +36,7 @@ public final class NetmapStreamKeepalive {
     /** The time of the node's last request for keepalive pings. Null before the first. */
     private @Nullable Long requestedAt;
 
-    private Mode requestedMode = Mode.DEFAULT;
+    private Mode requestedMode = Mode.ACTIVE;
 
     /** When the node first asked for {@link #requestedMode}. */
     private long modeRequestedAt;
@@ -61,7 +58,8 @@ public final class NetmapStreamKeepalive {
      * order: a copy for a second manager may reach this one under another address.
      */
     public synchronized boolean renewLease(Mode requested, long now) {
-        boolean answered = lastAckedSentAt != null && now - lastAckedSentAt < 2 * mode(now).probeIntervalNanos;
+        boolean answered = lastAckedSentAt != null
+                && now - lastAckedSentAt < 2 * mode(now).probeInterval.toNanos();
         modeRequestedAt = requested == requestedMode ? modeRequestedAt : now;
         requestedMode = requested;
         requestedAt = now;
@@ -70,13 +68,13 @@ public final class NetmapStreamKeepalive {
 
     /** Returns the longest time that the stream may stay without a line. */
     synchronized Duration maxSilence(long now) {
-        return (isRequested(now) ? mode(now) : Mode.DEFAULT).maxSilence;
+        return isRequested(now) ? mode(now).probeInterval : NetmapStream.PING_INTERVAL;
     }
 
     /** The idle mode starts one regular probe interval late, so that the other managers first learn of it. */
     private Mode mode(long now) {
-        boolean tooEarly = requestedMode == Mode.IDLE && now - modeRequestedAt < Mode.QUIET.probeIntervalNanos;
-        return tooEarly ? Mode.QUIET : requestedMode;
+        boolean tooEarly = requestedMode == Mode.IDLE && now - modeRequestedAt < Mode.ACTIVE.probeInterval.toNanos();
+        return tooEarly ? Mode.ACTIVE : requestedMode;
     }
 
     private boolean isRequested(long now) {
@@ -106,7 +104,7 @@ public final class NetmapStreamKeepalive {
             onAlive.accept(Duration.ofNanos(now - sentAt));
         }
         // All streams are probed in the same tick, so that the manager wakes and gossips once for all of them.
-        long interval = mode(now).probeIntervalNanos;
+        long interval = mode(now).probeInterval.toNanos();
         return sentAt == null || Math.floorDiv(now, interval) != Math.floorDiv(sentAt, interval);
     }
 

@@ -5,9 +5,7 @@ import static io.wgfabric.manager.rest.openapi.ScalarSchemas.ofType;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TextOf;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.codec.NodeJsonFormat;
 import io.wgfabric.core.wire.Page;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.lang.reflect.AnnotatedParameterizedType;
@@ -48,9 +46,6 @@ final class JsonSchemaGenerator {
 
     /** Returns the schema of a type, or a reference to it. A {@link TextEnum} stands for its text form. */
     ObjectNode of(Class<?> type) {
-        if (type == Node.class) {
-            return of(NodeJsonFormat.class);
-        }
         if (type == JsonNode.class) {
             return ofType("object");
         }

@@ -8,6 +8,7 @@ import static io.wgfabric.manager.rest.routing.AccessRequirement.VIEWER;
 
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.SentByAgent;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
 import io.wgfabric.manager.rest.routing.ApiParameter;
 import io.wgfabric.manager.rest.routing.ApiRoute;
@@ -32,7 +33,8 @@ public final class OpenApiGenerator {
             `fabric ca export` prints.
 
             No field is ever null: an optional field is omitted instead. Managers reject null values and unknown \
-            fields in requests. Clients must accept unknown fields and enum values in responses, because later \
+            fields in requests, except unknown fields in those that agents send. \
+            Clients must accept unknown fields and enum values in responses, because later \
             versions may add them. An empty list is not the same as an omitted one, so generate a Java client \
             with openapi-generator's option `containerDefaultToNull=true`.
 
@@ -70,13 +72,17 @@ public final class OpenApiGenerator {
         addErrorResponses(components.putObject("responses"));
 
         routes.forEach(route -> responses(route));
-        Set<String> usedInResponses = Set.copyOf(schemas.components().keySet());
+        routes.stream()
+                .map(route -> route.input().body())
+                .filter(body -> body != null && body.isAnnotationPresent(SentByAgent.class))
+                .forEach(schemas::of);
+        Set<String> extensible = Set.copyOf(schemas.components().keySet());
         for (ApiRoute route : routes) {
             paths.withObjectProperty(route.path()).set(route.method().toLowerCase(Locale.ROOT), operation(route));
         }
         schemas.components().forEach((name, schema) -> {
-            // Responses may gain fields, so only a schema that is confined to requests is closed.
-            if (schema.has("properties") && !usedInResponses.contains(name)) {
+            // Responses and the requests of agents may gain fields. All other schemas are closed.
+            if (schema.has("properties") && !extensible.contains(name)) {
                 schema.put("additionalProperties", false);
             }
         });

@@ -4,6 +4,7 @@ import static java.util.Map.entry;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.OperatorId;
@@ -45,6 +46,7 @@ final class ScalarSchemas {
             entry(Bytes.class, formatted("string", "byte").put("contentEncoding", "base64")));
 
     private static final Map<Class<?>, ObjectNode> VALUE_TYPES = Map.ofEntries(
+            entry(Message.class, anyArray()),
             entry(ClusterId.class, id(new ClusterId("c-4hq0v7e2m9ak1"))),
             entry(NodeId.class, id(new NodeId("n-7c1pd83kfm2ts"))),
             entry(OperatorId.class, id(new OperatorId("o-2rj6b0u5gq8en"))),
@@ -73,6 +75,12 @@ final class ScalarSchemas {
 
     static ObjectNode ofType(String type) {
         return Json.mapper().createObjectNode().put("type", type);
+    }
+
+    private static ObjectNode anyArray() {
+        ObjectNode schema = ofType("array");
+        schema.putObject("items");
+        return schema;
     }
 
     private static ObjectNode formatted(String type, String format) {

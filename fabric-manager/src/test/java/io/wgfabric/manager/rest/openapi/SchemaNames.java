@@ -10,7 +10,6 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
-import io.wgfabric.core.codec.NodeJsonFormat;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.wire.AgentlessDeviceMessages;
 import io.wgfabric.core.wire.ApiResponses;
@@ -50,7 +49,6 @@ final class SchemaNames {
             entry(KeyRotation.Phase.class, "KeyRotationPhase"),
             entry(Node.State.class, "NodeState"),
             entry(NodeInfo.Status.class, "NodeStatus"),
-            entry(NodeJsonFormat.class, "NodeRecord"),
             entry(PresharedKeyResponse.class, "PresharedKeys"),
             entry(ProbeMessages.ProbeResponse.class, "ProbeOutcome"),
             entry(RaftMemberStatus.Role.class, "RaftRole"),

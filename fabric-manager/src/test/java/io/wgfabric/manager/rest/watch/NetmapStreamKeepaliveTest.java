@@ -40,9 +40,9 @@ class NetmapStreamKeepaliveTest {
 
     @Test
     void acknowledgedProbeAllowsIdleAndProvesLivenessAtSendTime() {
-        assertFalse(prober.renewLease(Mode.QUIET, now));
+        assertFalse(prober.renewLease(Mode.ACTIVE, now));
         advanceSeconds(12);
-        assertTrue(prober.renewLease(Mode.QUIET, now));
+        assertTrue(prober.renewLease(Mode.ACTIVE, now));
         assertEquals(List.of(0L, 5L, 10L), aliveAtSeconds);
     }
 
@@ -52,24 +52,24 @@ class NetmapStreamKeepaliveTest {
         assertEquals(Duration.ofSeconds(5), prober.maxSilence(now), "idle mode must wait for a gossip round");
         advanceSeconds(23);
         assertEquals(Duration.ofSeconds(8), prober.maxSilence(now));
-        assertTrue(prober.renewLease(Mode.QUIET, now));
+        assertTrue(prober.renewLease(Mode.ACTIVE, now));
         advanceSeconds(9);
         assertEquals(List.of(0L, 8L, 16L, 23L, 25L, 30L), aliveAtSeconds);
     }
 
     @Test
     void unacknowledgedProbeDoesNotProveLiveness() {
-        assertFalse(prober.renewLease(Mode.QUIET, now));
+        assertFalse(prober.renewLease(Mode.ACTIVE, now));
         advanceSeconds(2);
         responsive = false;
         advanceSeconds(10);
-        assertFalse(prober.renewLease(Mode.QUIET, now));
+        assertFalse(prober.renewLease(Mode.ACTIVE, now));
         assertEquals(List.of(0L), aliveAtSeconds);
     }
 
     @Test
     void stopsProbingWhenHeartbeatsStop() {
-        assertFalse(prober.renewLease(Mode.QUIET, now));
+        assertFalse(prober.renewLease(Mode.ACTIVE, now));
         advanceSeconds(Duration.ofMinutes(5).toSeconds());
         assertEquals(100, aliveAtSeconds.get(aliveAtSeconds.size() - 1));
     }

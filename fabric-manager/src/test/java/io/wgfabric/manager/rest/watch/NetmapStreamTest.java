@@ -225,7 +225,9 @@ class NetmapStreamTest {
     }
 
     @Test
-    void onlyANodeThatAskedForAQuietStreamIsToldOfLongerSilence() {
+    void onlyAProbedNodeIsToldOfLongerSilence() {
+        keepAlive(newStream(position(1)), 1, 5);
+        drain();
         for (Mode mode : Mode.values()) {
             NetmapStream stream = newStream(position(1));
             assertFalse(stream.prober().renewLease(mode, System.nanoTime()));
@@ -238,7 +240,7 @@ class NetmapStreamTest {
     @Test
     void streamStopsBeingQuietWhenTheLeaseExpires() {
         NetmapStream stream = newStream(position(1));
-        assertFalse(stream.prober().renewLease(Mode.QUIET, System.nanoTime()));
+        assertFalse(stream.prober().renewLease(Mode.ACTIVE, System.nanoTime()));
         keepAlive(stream, 1, 0);
         drain();
         keepAlive(stream, 2, Math.toIntExact(NetmapStreamKeepalive.LEASE.toSeconds()));
