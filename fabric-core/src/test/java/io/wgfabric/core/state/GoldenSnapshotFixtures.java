@@ -129,7 +129,7 @@ public final class GoldenSnapshotFixtures {
             draft.updateNode(quarantined);
             draft.tokens = draft.tokens.plus(approvalToken.id(), approvalToken);
             draft.removedNodes = TombstoneTable.of(
-                    List.of(new RemovedNode(removed, LATER, Message.text("nobody knew it"), operator)));
+                    List.of(new RemovedNode(removed, LATER, Message.text("unknown host"), operator)));
         });
     }
 
