@@ -128,8 +128,8 @@ public final class GoldenSnapshotFixtures {
         return ClusterStateFixtures.modify(base, draft -> {
             draft.updateNode(quarantined);
             draft.tokens = draft.tokens.plus(approvalToken.id(), approvalToken);
-            draft.removedNodes = TombstoneTable.of(
-                    List.of(new RemovedNode(removed, LATER, Message.text("unknown host"), operator)));
+            draft.removedNodes =
+                    TombstoneTable.of(List.of(new RemovedNode(removed, LATER, Message.text("unknown host"), operator)));
         });
     }
 
